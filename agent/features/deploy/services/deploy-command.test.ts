@@ -20,7 +20,7 @@ async function failedUpdate(option) {
   let kind;
   const agent = await startFakeAgent({
     'services.list': () => [view],
-    'services.plan': () => ({ change: 'updated', spec, revision: 2, lines: [], fields: [], effects: [] }),
+    'services.plan': () => ({ change: 'updated', spec, revision: 2, lines: [], fields: [], effects: [], imports: [] }),
     'services.deploy': ({ target }) => {
       ({ kind } = target);
       return { name: 'web', id: '1' };

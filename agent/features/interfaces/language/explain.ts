@@ -108,7 +108,7 @@ export function explained(rejection: Rejection, sentence: string, lexicon: Lexic
     return {
       kind: 'refused',
       message: 'a sentence must say which change to make',
-      next: 'Ask "what is wrong?" or run `robonet status`, which gives the remedy of each problem.',
+      next: 'Ask "what is wrong?" to see the problems.',
       choices: [],
     };
   const app = /^install ([a-z][\w-]+)$/.exec(text)?.[1];

@@ -125,10 +125,10 @@ test.each([
   expect(advice ?? '').toMatch(kind === 'refused' ? /^(Bring pi-attic back first|Select fewer nodes)/ : /^$/);
 });
 
-test('a request to fix something is pointed to the remedies', async () => {
+test('a request to fix something is pointed to the problems', async () => {
   expect(faultOf(await readOnNamedMesh('fix the wiki'))).toMatchObject({
     message: 'a sentence must say which change to make',
-    next: expect.stringContaining('robonet status'),
+    next: expect.stringContaining('what is wrong?'),
   });
 });
 

@@ -8,6 +8,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { meetsNeeds, memberNamed } from '#agent/platform/peers/selection.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { inTerminal } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -124,7 +125,7 @@ function requireReadable({ service, path, state }: LiveFolder, { hasInnerMounts 
       errors.invalidComposeFile,
       printable(`${path} cannot be read while ${service} is on another node`),
       {
-        next: `Bring it to this node with \`robonet app move ${service} NODE\`, and try again.`,
+        next: inTerminal(`Bring it to this node with \`robonet app move ${service} NODE\`, and try again.`),
       },
     );
 }
@@ -140,7 +141,7 @@ function requireNoHostPathIn(dropped: readonly LiveFolder[], { name, spec }: App
       errors.invalidComposeFile,
       printable(`${found.path} shows a volume of ${name}, so it cannot be its host path`),
       {
-        next: `Run \`robonet app down ${name}\` first, which makes it a plain folder with the app's files.`,
+        next: inTerminal(`Run \`robonet app down ${name}\` first, which makes it a plain folder with the app's files.`),
       },
     );
 }
