@@ -68,7 +68,7 @@ test('TASK-06 a sentence has the same plan on every node, and its answer cites v
 
 test('TASK-07 a destructive, misspelt or unconfirmed sentence changes nothing', async () => {
   expect((await robonetRefused(laptop(), ['do', 'wipe the old ones'])).message).toMatch(
-    /class: irreversible.*Which nodes/,
+    /changes something, and no sentence does that.*Which nodes/,
   );
   expect((await robonetRefused(laptop(), ['do', 'rebot nas'])).message).toContain('1. "reboot nas"');
   expect((await robonetRefused(laptop(), ['do', 'can I reboot nas?'])).code).toBe('RN-TASK-008');
