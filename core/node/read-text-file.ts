@@ -3,9 +3,13 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { formatBytes } from '#core/terminal/size.ts';
 import { decodeText } from './text-encoding.ts';
 
-export type TextFile =
-  | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'problem'; readonly why: string; readonly missing: boolean };
+interface Unreadable {
+  readonly kind: 'problem';
+  readonly why: string;
+  readonly missing: boolean;
+}
+export type TextFile = { readonly kind: 'text'; readonly text: string } | Unreadable;
+export type BinaryFile = { readonly kind: 'bytes'; readonly bytes: Buffer } | Unreadable;
 
 const NOT_TEXT = 'it is not text, or is UTF-16 without a byte order mark; save it as UTF-8';
 
@@ -32,11 +36,14 @@ export function textFileOf(bytes: Uint8Array): TextFile {
   return text.includes('\0') ? { kind: 'problem', why: NOT_TEXT, missing: false } : { kind: 'text', text };
 }
 
-/**
- * Reads a UTF-8 or UTF-16 text file, or standard input for `-`. Stops reading and reports a problem as soon as the
- * input exceeds `bytesMax`.
- */
+/** Reads a UTF-8 or UTF-16 text file, as `readBinaryFile` does. */
 export function readTextFile(path: string, bytesMax: number): TextFile {
+  const file = readBinaryFile(path, bytesMax);
+  return file.kind === 'bytes' ? textFileOf(file.bytes) : file;
+}
+
+/** Reads a file, or standard input for `-`. Stops reading and reports a problem as soon as the input exceeds `bytesMax`. */
+export function readBinaryFile(path: string, bytesMax: number): BinaryFile {
   if (path === '' || path.includes('\0')) return { kind: 'problem', why: 'that is not a file name', missing: false };
   let descriptor: number | undefined;
   try {
@@ -48,7 +55,7 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
       length += count;
       if (length > bytesMax)
         return { kind: 'problem', why: `it is larger than the limit of ${formatBytes(bytesMax)}`, missing: false };
-      if (count === 0) return textFileOf(bytes.subarray(0, length));
+      if (count === 0) return { kind: 'bytes', bytes: bytes.subarray(0, length) };
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;

@@ -1,4 +1,5 @@
 /** Turns the bytes of a text file into text. No other module decodes a file that a user wrote. */
+import { isUtf8 } from 'node:buffer';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 /**
@@ -11,6 +12,11 @@ export const ENCODING_ADVICE = 'the text is not in a Unicode encoding; save the 
 /** Decodes UTF-8, or the UTF-16 that a byte order mark names, and removes the mark. */
 export function decodeText(bytes: Uint8Array): string {
   return legacyHookDecode(bytes);
+}
+
+/** Returns the text whose UTF-8 is exactly these bytes, with any byte order mark. Undefined if they are not text. */
+export function exactText(bytes: Buffer): string | undefined {
+  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : undefined;
 }
 
 /**

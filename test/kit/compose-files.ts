@@ -18,6 +18,10 @@ export function read(files, options = {}, { existing = [], findings = new Findin
       all.has(path)
         ? { kind: 'text', text: all.get(path) }
         : { kind: 'problem', why: 'there is no such file', missing: true },
+    readBytes: (path) =>
+      all.has(path)
+        ? { kind: 'bytes', bytes: Buffer.from(all.get(path)) }
+        : { kind: 'problem', why: 'there is no such file', missing: true },
     kindOf: (path) =>
       all.has(path)
         ? 'file'

@@ -1,6 +1,6 @@
 /** Reads Compose files with their overrides, includes and extended services into one tree. */
 import { dirname, join } from 'node:path/posix';
-import type { TextFile } from '#core/node/read-text-file.ts';
+import type { BinaryFile, TextFile } from '#core/node/read-text-file.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { APP_LIMITS as LIMITS } from './limits.ts';
@@ -37,6 +37,8 @@ export type FolderKind = 'host' | 'volume' | 'live' | 'shown';
 export interface Host {
   readonly home: string;
   readonly read: (path: string) => TextFile;
+  /** Reads a file that a container gets, so that nothing is decoded. */
+  readonly readBytes: (path: string) => BinaryFile;
   readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
   /** Whether a file is too large to be copied with the source, or cannot be read. */
   readonly isPartial?: (path: string) => boolean;
@@ -66,6 +68,12 @@ export function readText(host: Host, file: string, at: Position): string {
   const source = host.read(file);
   if (source.kind === 'problem') throw new FieldError(at, `cannot read ${file}: ${source.why}`);
   return source.text;
+}
+
+export function readBytes(host: Host, file: string, at: Position): Buffer {
+  const source = host.readBytes(file);
+  if (source.kind === 'problem') throw new FieldError(at, `cannot read ${file}: ${source.why}`);
+  return source.bytes;
 }
 
 export function readEnvironmentText({ host, environmentReadings }: Context, file: string, at: Position): string {

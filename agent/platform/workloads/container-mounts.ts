@@ -1,13 +1,13 @@
 /** A container's mounts, as options of `podman run` and the calls of shell/mounts.sh that prepare their sources. Pure. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { deviceOf, fstabOf } from './container-shares.ts';
+import { deviceOf, mountCallOf } from './container-shares.ts';
 import type { ContainerMount } from './container-spec.ts';
 import { type BundledFile, CONTAINER_DATA, type ContainerGroup, localImage } from './containers.ts';
 import type { ServiceWorkload } from './workloads.ts';
 import { bindArgument, quoted, resolverOf, shellFunction } from './container-arguments.ts';
 
-export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
+export const file = (path: string, content: Uint8Array | string, mode = 0o600): BundledFile => ({
   path,
   mode,
   content: Buffer.from(content).toString('base64'),
@@ -132,18 +132,18 @@ export function mountsOf(
       }
       case 'share': {
         const source = join(SUBPATHS, `${service.name}.${name}.${String(index)}`);
-        const fstab = `${name}.${String(index)}.fstab`;
-        const options = resolve(mount.options);
-        const access = options.split(',').includes('ro') ? 'read-only' : 'read-write';
+        // A file keeps a password out of the node's process list.
+        const dataFile = `${name}.${String(index)}.options`;
+        const { flags, data } = mountCallOf(mount, resolve(mount.options));
         const isFilled = mount.noCopy !== true && mount.readOnly !== true;
         return {
           option: bind(source, 'nosuid', 'nodev'),
           steps: [
-            `hold_share ${quoted([source, fstab, mount.server, deviceOf(mount), access])}`,
+            `hold_share ${quoted([source, dataFile, mount.server, deviceOf(mount), mount.fileSystem, String(flags)])}`,
             ...(isFilled ? [`fill_share ${quoted([source, localImage(image.digest), mount.target])}`] : []),
           ],
           cleanUp: `release_folder ${quoted([source])}`,
-          files: [file(fstab, fstabOf(mount, source, options))],
+          files: [file(dataFile, data)],
         };
       }
       case 'tmpfs': {
@@ -179,7 +179,7 @@ export function mountsOf(
               ? giveIfPrivate(join(folder, path))
               : `chown ${String(uid)}:${String(gid)} ${quoted([join(folder, path)])}`,
           ],
-          files: [file(path, resolve(mount.content), mount.mode ?? 0o444)],
+          files: [file(path, Buffer.from(resolve(mount.content), mount.encoding), mount.mode ?? 0o444)],
         };
       }
     }

@@ -116,6 +116,7 @@ const mount = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('text'),
     content: value,
+    encoding: z.literal('base64').optional().describe('of `content`, for a file that is not text in UTF-8'),
     target: path,
     mode: z.int().min(0).max(0o777).optional(),
     uid: z.uint32().optional(),

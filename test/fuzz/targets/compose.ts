@@ -49,6 +49,7 @@ const compose: FuzzTarget = {
       const host: Host = {
         home: '/',
         read: (path) => ({ kind: 'text', text: path.endsWith('.yaml') ? file : text }),
+        readBytes: () => ({ kind: 'bytes', bytes: Buffer.from(text) }),
         kindOf: () => 'missing',
       };
       const findings = new Findings();

@@ -1,7 +1,7 @@
 /** `robonet app export`. */
 import { quoteArgv } from '#core/terminal/quoting.ts';
-import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { foresee } from '#agent/features/cluster/changes/public/asking.ts';
 import { READ_IMAGES } from '#agent/features/deploy/images/public/rights.ts';
@@ -11,7 +11,7 @@ import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { bytesOf, isWithin, SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app-name.ts';
-import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
+import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -21,6 +21,7 @@ import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { PROJECT_FOLDER } from './docker-export.ts';
+import { mountedFilesOf, writeFiles } from './export-files.ts';
 import { appNameOf } from './find-app.ts';
 import { escapesFolder } from '#core/node/portable-path.ts';
 
@@ -64,6 +65,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const place = placeIn(withData ? join(folder, PROJECT_FOLDER) : folder, source);
   const files = Object.entries(source.files).map(([path, file]) => [place(path), file] as const);
   const names = files.filter(([, file]) => bytesOf(file) !== null).map(([path]) => path);
+  const write = (): void => inFolder(folder, () => writeFiles(folder, files, mountedFilesOf(name, source).map(place)));
 
   const { composeFiles = [], envFiles = [], profiles = [], services = [], on = [], project = '' } = source;
   const command = [
@@ -79,7 +81,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     const data = await (await import('./export-data.ts')).planDataExport(client, order, context);
     const all = [...names, ...data.files];
     const runWithData = async (): Promise<number> => {
-      inFolder(folder, () => writeFiles(files));
+      write();
       await data.write().catch((error: unknown) => {
         // The folder was empty, and half an export must not look like a whole one.
         for (const entry of readdirSync(folder)) rmSync(join(folder, entry), { recursive: true });
@@ -101,7 +103,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     );
   }
   const run = (): number => {
-    inFolder(folder, () => writeFiles(files));
+    write();
     output.document('app-export', { name, files: names, withheld: view.withheld, command });
     output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${quoteArgv(command)}`));
     if (view.withheld.length > 0)
@@ -152,17 +154,4 @@ function placeIn(folder: string, source: AppSource): (path: string) => string {
     if (names.some(escapesFolder)) throw new Fault(errors.appFilesNotCopied, `${path} cannot be created in ${folder}`);
     return join(folder, ...names);
   };
-}
-
-/**
- * Writes the exported files. Recorded modes are set regardless of the umask, because they are part of a mount's
- * version. Files without a recorded mode are readable only by the user.
- */
-function writeFiles(files: readonly (readonly [string, SourceFile])[]): void {
-  for (const [path, file] of files) {
-    const bytes = bytesOf(file);
-    mkdirSync(bytes === null ? path : dirname(path), { recursive: true });
-    if (bytes !== null) writeFileSync(path, bytes, { mode: 0o600 });
-  }
-  for (const [path, file] of files) if (typeof file === 'object' && file.mode !== undefined) chmodSync(path, file.mode);
 }

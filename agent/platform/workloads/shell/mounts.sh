@@ -164,21 +164,28 @@ hold_tmpfs() {
   mount -t tmpfs -o "nosuid,nodev,$2" tmpfs "$1"
 }
 
-# hold_share MOUNTPOINT FSTAB SERVER DEVICE ACCESS: the kernel takes only an address, and needs no helper program.
-# Without ACCESS, `mount` would fall back to read-only. The kernel's newer interface mounts the type nfs4 as version 3.
+# hold_share MOUNTPOINT OPTIONS_FILE SERVER DEVICE TYPE FLAGS: the kernel takes only an address, and needs no helper
+# program.
 hold_share() {
   release_folder "$1"
   # Unlike chmod, this does not reach a share that is still mounted.
   (umask 077 && mkdir -p "$1")
   address=$({ getent ahostsv4 "$3" || getent ahosts "$3"; } | awk '{ print $1; exit }')
   [ -n "$address" ] || refuse "the share $4 cannot be mounted: the name $3 is unknown"
-  error=$(LIBMOUNT_FORCE_MOUNT2=always timeout -k 1 30 \
-    mount --internal-only "--$5" --fstab "$2" --options "addr=$address" --target "$1" 2>&1) && return
+  if [ "$(uname -m)" = x86_64 ]; then mount_call=165; else mount_call=40; fi
+  # shellcheck disable=SC2016
+  error=$(LC_ALL=C timeout -k 1 30 perl -e 'my ($call, $device, $point, $type, $flags, $address) = @ARGV;
+    my $data = join ",", "addr=$address", grep { length } do { local $/; <STDIN> };
+    syscall($call + 0, $device, $point, $type, $flags + 0, $data) == 0 or die "$!\n"' \
+    "$mount_call" "$4" "$1" "$5" "$6" "$address" <"$2" 2>&1) && return
   case $error in
     '') error='the server does not answer' ;;
-    *write-protected*) error='the server has refused this node, the user or the password' ;;
+    'Permission denied') error='the server has refused this node, the user or the password' ;;
+    'No such device') error="this node's kernel lacks the file system $5" ;;
+    'No such file or directory') error='the server has no such path' ;;
+    'Invalid argument') error='the kernel has refused one of its options' ;;
   esac
-  refuse "the share $4 cannot be mounted: $(echo "$error" | sed 's/^mount: [^ ]* //; q')"
+  refuse "the share $4 cannot be mounted: $error"
 }
 
 # fill_share MOUNTPOINT IMAGE FOLDER: a server may not let root read or own its files.

@@ -166,7 +166,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const { naming } = translation.app;
   const fromFile = withoutBoundPage(
     naming,
-    withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names)),
+    withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names, translation.app.volumesFrom)),
   );
   const file = { spec: fromFile, isUnpublished: naming === 'off' };
   const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
@@ -215,7 +215,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const spec = withImageVolumes(
     draft,
     { ...app.spec, on, secrets, containers: Object.fromEntries(containers), generation: current?.generation },
-    app.volumeSettingsOf,
+    app,
   );
   await requireExternalVolumes(draft, translation);
   await refuseStaleFiles(draft, translation, volumes);

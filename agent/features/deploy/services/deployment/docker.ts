@@ -9,12 +9,19 @@ import { imageVolumeOf } from './image-volumes.ts';
  * Adds the volumes that only an image declares to the definition, and plans the imports from Docker. The Compose file
  * does not name those volumes, so each version inherits them from the previous version.
  */
-export function withDockerVolumes(draft: Draft, spec: App['spec'], existing: readonly string[]): App['spec'] {
+export function withDockerVolumes(
+  draft: Draft,
+  spec: App['spec'],
+  existing: readonly string[],
+  volumesFrom?: App['volumesFrom'],
+): App['spec'] {
   const { fromDocker = [], current = lastSpecOf(draft), imports } = draft;
   const containers = { ...spec.containers };
   let { volumes } = spec;
   for (const [name, container] of Object.entries(spec.containers)) {
-    const brought = fromDocker.filter((each) => each.container === name);
+    const sources = (volumesFrom?.get(name) ?? []).map((source) => source.container);
+    const inherited = fromDocker.filter((each) => sources.includes(each.container)).map(({ path }) => path);
+    const brought = fromDocker.filter((each) => each.container === name && !inherited.includes(each.path));
     const kept = (current?.containers?.[name]?.mounts ?? []).filter(
       (mount) => mount.type === 'volume' && mount.source === imageVolumeOf(name, mount.target),
     );

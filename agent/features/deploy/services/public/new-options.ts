@@ -7,6 +7,13 @@ import type { ServiceSpec } from './spec.ts';
  */
 const NEW_OPTIONS: readonly (readonly [string, (spec: ServiceSpec) => boolean])[] = [
   ['the setting on_unhealthy', ({ onUnhealthy }) => onUnhealthy !== undefined],
+  [
+    'a secret file that is not text in UTF-8',
+    ({ containers = {} }) =>
+      Object.values(containers).some(({ mounts = [] }) =>
+        mounts.some((mount) => mount.type === 'text' && mount.encoding !== undefined),
+      ),
+  ],
 ];
 
 /** Returns the first option of the definition that needs `SPEC_FORMAT`. */

@@ -82,19 +82,20 @@ test('an app whose volume gets .env has private values, which protect it', () =>
 describe('a network share', () => {
   const withShare = (options) =>
     read(`${web('volumes: [media:/media]')}volumes:\n  media: {driver_opts: {${options}}}`);
-  const fstabOf = (mount, secrets = {}) => {
+  const callOf = (mount, secrets = {}) => {
     const container = { name: 'web', spec: { mounts: [mount] }, image: { digest: 'sha256:a', volumes: [] } };
-    const [{ files }] = mountsOf({ name: 'shop', secrets }, container, '/run/shop');
-    return Buffer.from(files[0].content, 'base64').toString();
+    const [{ steps, files }] = mountsOf({ name: 'shop', secrets }, container, '/run/shop');
+    return { command: steps[0].replaceAll("'", ''), data: Buffer.from(files[0].content, 'base64').toString() };
   };
 
   test('on NFS needs a grant, and is no volume of the mesh', () => {
     const { spec } = withShare("type: nfs, o: 'addr=10.0.0.9,nfsvers=4,soft', device: ':/my films'").app;
     expect(containerGrants(spec.containers)).toEqual(['network share 10.0.0.9:/my films']);
     expect(spec.volumes).toBeUndefined();
-    expect(fstabOf(spec.containers.web.mounts[0])).toBe(
-      '10.0.0.9:/my\\040films /run/robonet-subpaths/shop.web.0 nfs nfsvers=4,soft 0 0\n',
-    );
+    expect(callOf(spec.containers.web.mounts[0])).toEqual({
+      command: expect.stringMatching(/ 10\.0\.0\.9:\/my films nfs 0$/),
+      data: 'nfsvers=4,soft',
+    });
   });
 
   test('on CIFS keeps its password out of the definition', () => {
@@ -102,16 +103,25 @@ describe('a network share', () => {
     expect(JSON.stringify(spec)).not.toContain('hunter1');
     const [{ secret }] = secretValuesOf(spec);
     const secrets = { [secret]: JSON.stringify(Object.fromEntries(privateValues)) };
-    expect(fstabOf(spec.containers.web.mounts[0], secrets)).toMatch(
-      /^\/\/nas\/media \S+ cifs user=kim,password=hunter1 /,
-    );
+    const { command, data } = callOf(spec.containers.web.mounts[0], secrets);
+    expect(data).toBe('user=kim,password=hunter1');
+    expect(command).not.toContain('hunter1');
+  });
+
+  test.each([
+    ['user=kim,password=a"b c\\040', 0, 'user=kim,password=a"b c\\040'],
+    ['password=a,,b,ro,noatime,vers=3.0', 1025, 'password=a,,b,vers=3.0'],
+    ['ro,rw,defaults,_netdev,nofail,user,guest', 0, 'guest'],
+  ])('with the options %s gives the kernel the flags %i and the rest unchanged', (options, flags, data) => {
+    const mount = { type: 'share', fileSystem: 'cifs', server: 'nas', source: '/scans', options, target: '/media' };
+    expect(callOf(mount)).toEqual({ command: expect.stringMatching(` cifs ${flags}$`), data });
   });
 
   test.each(['move', 'X-mount.subdir=a', 'addr=10.0.0.1', 'ro,bind', 'unc=//other/c'])(
     'with the option %s, which would change what was approved, is not mounted',
     (options) => {
       const mount = { type: 'share', fileSystem: 'cifs', server: 'etc', source: '/ssh', options, target: '/media' };
-      expect(() => fstabOf(mount)).toThrow('cannot have the option');
+      expect(() => callOf(mount)).toThrow('cannot have the option');
     },
   );
 

@@ -16,7 +16,14 @@ import {
 import { join, relative } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { FolderUse, SourceFile } from '#agent/features/deploy/services/public/source.ts';
-import { fileTrouble, readTextFile, type TextFile } from '#core/node/read-text-file.ts';
+import {
+  type BinaryFile,
+  fileTrouble,
+  readBinaryFile,
+  readTextFile,
+  type TextFile,
+} from '#core/node/read-text-file.ts';
+import { exactText } from '#core/node/text-encoding.ts';
 import { nativePath, portableMode, portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { FieldError } from '#agent/lib/compose/field.ts';
@@ -76,7 +83,17 @@ export class LocalFiles implements Host {
     const text = isEmptyFile(path) ? '' : this.implied.get(path);
     const file: TextFile =
       text === undefined ? readTextFile(nativePath(path), LIMITS.fileBytesMax) : { kind: 'text', text };
-    if (file.kind === 'text') this.files.set(path, file.text);
+    // An earlier entry may have the exact bytes.
+    if (file.kind === 'text' && !this.files.has(path)) this.files.set(path, file.text);
+    return file;
+  }
+
+  readBytes(path: string): BinaryFile {
+    const file: BinaryFile = isEmptyFile(path)
+      ? { kind: 'bytes', bytes: Buffer.alloc(0) }
+      : readBinaryFile(nativePath(path), LIMITS.fileBytesMax);
+    if (file.kind === 'bytes')
+      this.files.set(path, exactText(file.bytes) ?? { content: file.bytes.toString('base64') });
     return file;
   }
 

@@ -1,10 +1,10 @@
 /** A source as the only file system and environment that the parser sees. Pure. */
-import { isUtf8 } from 'node:buffer';
 import { dirname, relative, resolve } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import type { AppSource, FolderUse, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import type { BundledFile } from '#agent/platform/workloads/containers.ts';
-import { type TextFile, textFileOf } from '#core/node/read-text-file.ts';
+import { type BinaryFile, type TextFile, textFileOf } from '#core/node/read-text-file.ts';
+import { exactText } from '#core/node/text-encoding.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import type { Host } from '#agent/lib/compose/sources.ts';
@@ -58,11 +58,16 @@ export class SourceTree implements Host {
   }
 
   read(path: string): TextFile {
+    const file = this.readBytes(path);
+    return file.kind === 'bytes' ? textFileOf(file.bytes) : file;
+  }
+
+  readBytes(path: string): BinaryFile {
     const file = this.#files.get(this.absolute(path));
     if (file === undefined) return { kind: 'problem', why: 'there is no such file', missing: true };
     const bytes = bytesOf(file);
     if (bytes === null) return { kind: 'problem', why: 'it is a folder, not a file', missing: false };
-    if (bytes.length <= LIMITS.fileBytesMax) return textFileOf(bytes);
+    if (bytes.length <= LIMITS.fileBytesMax) return { kind: 'bytes', bytes };
     return {
       kind: 'problem',
       why: `it is larger than the limit of ${formatBytes(LIMITS.fileBytesMax)}`,
@@ -85,9 +90,9 @@ export class SourceTree implements Host {
   plainTextAt(path: string): { readonly text: string; readonly mode: number } | undefined {
     const file = this.#files.get(this.absolute(path)) ?? FOLDER;
     const bytes = bytesOf(file);
-    if (bytes === null || !isUtf8(bytes) || bytes.includes(0)) return undefined;
+    const text = bytes === null ? undefined : exactText(bytes);
+    if (text === undefined) return undefined;
     const { mode } = bundled(path, file);
-    const text = bytes.toString();
     // Private values are mounted from a file system that runs no programs.
     const isProgram = (mode & 0o111) !== 0 && text.startsWith('#!');
     return isProgram ? undefined : { text, mode };

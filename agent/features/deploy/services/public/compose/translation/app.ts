@@ -9,7 +9,7 @@ import { type Host, RESOURCES } from '#agent/lib/compose/sources.ts';
 import { type Build, buildOf } from './build.ts';
 import { containerOf } from './container.ts';
 import { Draft } from './draft.ts';
-import { type LocalPath, type MountedFolder, Mounts } from './mounts.ts';
+import { type LocalPath, type MountedFolder, Mounts, type VolumeSource } from './mounts.ts';
 import { checkNetworks } from './network.ts';
 import { type Naming, namingOf, type PortsInUse, publishApp } from './publish.ts';
 import { addReplicas, type Replica, runs } from './replicas.ts';
@@ -36,6 +36,8 @@ export interface App {
   readonly files: ReadonlyMap<string, string>;
   /** The name in Docker of each volume that must exist already, by volume name. */
   readonly externalVolumes: ReadonlyMap<string, string>;
+  /** The entries of each container's `volumes_from`, by container. */
+  readonly volumesFrom: ReadonlyMap<string, readonly VolumeSource[]>;
   /** Returns what `x-robonet` says of a volume, which may be one that only an image declares. */
   readonly volumeSettingsOf: (volume: string) => NonNullable<ServiceSpec['volumes']>[string];
   /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
@@ -158,6 +160,7 @@ export function appOf(
       mountedFolders: mounts.mountedFolders,
       files: mounts.files,
       externalVolumes: mounts.externalVolumes,
+      volumesFrom: mounts.volumesFrom,
       volumeSettingsOf,
       renamed: mounts.renamed,
       privateValues: draft.privateValues,

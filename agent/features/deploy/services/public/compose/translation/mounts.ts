@@ -1,12 +1,13 @@
 /** Decides what each mount becomes: a volume, files that travel with the app, a host path, a tmpfs or a text. */
 import { basename, dirname, join, relative } from 'node:path/posix';
 import { volumeNameOf } from '../../volume-names.ts';
-import type { ContainerMount, ContainerValue } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/support.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { child, entriesOf, type Field, FieldError, itemsOf, textOf } from '#agent/lib/compose/field.ts';
 import { bytesOf, cleanPath } from '#agent/lib/compose/short-forms.ts';
-import { type FolderKind, readText } from '#agent/lib/compose/sources.ts';
+import { type FolderKind, readBytes, readText } from '#agent/lib/compose/sources.ts';
+import { exactText } from '#core/node/text-encoding.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
 import { shareOf } from './shares.ts';
@@ -30,6 +31,14 @@ export interface MountedFolder {
   /** True if another mount lies inside the folder. */
   readonly hasInnerMounts: boolean;
 }
+
+/** A container whose volumes another container takes with `volumes_from`. */
+export interface VolumeSource {
+  readonly container: string;
+  readonly isReadOnly: boolean;
+}
+
+type FileContent = Pick<Extract<ContainerMount, { type: 'text' }>, 'content' | 'encoding'>;
 
 /** Returns the placeholder digest that stands for the upload with this index until its real digest is known. */
 export const pendingDigest = (index: number): string => `sha256:${String(index).padStart(64, '0')}`;
@@ -63,6 +72,8 @@ export class Mounts {
   readonly externalVolumes = new Map<string, string>();
   /** The entries of `renamed` that apply. */
   readonly renamed = new Map<string, string>();
+  /** The entries of each container's `volumes_from`, by container. */
+  readonly volumesFrom = new Map<string, readonly VolumeSource[]>();
   readonly #draft: Draft;
   readonly #settings: Settings;
   /** The mounted paths, given relative to the Compose file, that some container may write. */
@@ -135,6 +146,10 @@ export class Mounts {
       const [other, mode] = splitOnce(textOf(item));
       if (other === 'container')
         draft.findings.error(item.at, 'volumes_from can name only a service of this app; mount a named volume in both');
+      this.volumesFrom.set(name, [
+        ...(this.volumesFrom.get(name) ?? []),
+        { container: other, isReadOnly: mode === 'ro' },
+      ]);
       return this.#volumesOf(other, child(draft.project.model, 'services', other)).map(
         ([, mount]) =>
           [
@@ -308,9 +323,9 @@ export class Mounts {
     const { host, findings, project } = draft;
     const shown = relative(project.directory, path);
     // A private value protects the app, and with it the volume that gets a copy of this file.
-    const content = project.environmentFiles.has(path) && draft.conceal(readText(host, path, item.at), shown);
+    const content = project.environmentFiles.has(path) && this.#privateContent(path, item, shown);
     if (!this.#written.has(path))
-      return content === false ? this.#copy(path, item, access) : { type: 'text', target: access.target, content };
+      return content === false ? this.#copy(path, item, access) : { type: 'text', target: access.target, ...content };
     if ((this.#settings.fields.replicas ?? 1) > 1) {
       if (content !== false) throw new FieldError(item.at, `several replicas cannot write ${shown}; add :ro`);
       const text = `each replica changes its own copy of ${shown}, which stays on its node; add :ro if the app only reads it`;
@@ -401,25 +416,34 @@ export class Mounts {
         throw new FieldError(file.at, `${textOf(file)} does not exist; create it`);
       return this.#copy(textOf(file), file, { target, readOnly: true });
     }
-    const contentOf = (): ContainerValue => {
+    const contentOf = (): FileContent => {
       if (draft.take(declared, 'external') !== undefined) {
         const secret = `SECRET_${String(draft.secrets.size + 1)}`;
         draft.secrets.set(secret, textOf(child(declared, 'name')));
-        return { secret };
+        return { content: { secret } };
       }
-      if (content !== undefined) return draft.valueOf(content, name);
-      const value =
-        file === undefined ? variable?.lookup?.(textOf(variable)) : readText(draft.host, textOf(file), file.at);
+      if (content !== undefined) return { content: draft.valueOf(content, name) };
+      if (file !== undefined) return this.#privateContent(textOf(file), file, name);
+      const value = variable?.lookup?.(textOf(variable));
       if (value === undefined)
         throw new FieldError(
           (variable ?? item).at,
           `${name} has no value; give it a file, or set its variable in .env`,
         );
-      return draft.conceal(value, name);
+      return { content: draft.conceal(value, name) };
     };
     const mode = draft.take(item, 'mode');
     const [uid, gid] = ['uid', 'gid'].map((key) => numberOf(draft.take(item, key)));
-    return { type: 'text', content: contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8), uid, gid };
+    return { type: 'text', ...contentOf(), target, mode: mode && Number.parseInt(textOf(mode), 8), uid, gid };
+  }
+
+  /** Makes the exact bytes of a file a private value. */
+  #privateContent(path: string, { at }: Field, label: string): FileContent {
+    const draft = this.#draft;
+    const bytes = readBytes(draft.host, path, at);
+    const text = exactText(bytes);
+    if (text !== undefined) return { content: draft.conceal(text, label) };
+    return { content: draft.conceal(bytes.toString('base64'), label), encoding: 'base64' };
   }
 
   #copy(
