@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { quoted } from './container-arguments.ts';
 import { networkScript } from './container-network.ts';
 import { peerFiles, routesOf } from './container-peers.ts';
+import { portGuardVariables } from './container-ports.ts';
 import { portZoneVariables } from './container-udp.ts';
 import { ROUTE_FUNCTIONS } from './shell/scripts.ts';
 
@@ -62,4 +63,22 @@ test('a UDP sender reaches a port that was published after its first packet', ()
     add_zone; send
     remove_zone; ! nft list ruleset | grep zone`);
   expect(result).toMatchObject({ stdout: 'packets 0\npackets 0\npackets 1\n', stderr: '' });
+});
+
+test('a connection to a published port is refused until it is translated, although a socket listens there', () => {
+  const ports = [
+    { host: 5_000, container: 80, count: 2 },
+    { host: 6_000, container: 80, address: '127.0.0.1' },
+    { host: 7_000, container: 80, address: '::' },
+  ];
+  // Like conmon, it never accepts.
+  const listen = `perl -MIO::Socket::INET -e '@all = map { IO::Socket::INET->new(LocalAddr => $_, Listen => 9) } @ARGV;
+    fork and exit; close STDOUT; close STDERR; sleep 5'`;
+  const result = inNamespaces(`${ROUTE_FUNCTIONS}${portZoneVariables('web', {})}${portGuardVariables({ ports })}
+    number=2; ${listen} 0.0.0.0:5001 10.89.0.1:6000 0.0.0.0:80
+    try() { inside perl -MIO::Socket::INET -e 'print IO::Socket::INET->new(PeerAddr => shift, Timeout => 1) ? "open" : $!, "\\n"' 10.89.0.1:$1; }
+    guard_ports; try 5001; try 6000
+    nft 'table ip podman { chain ports { type nat hook prerouting priority -100; tcp dport 5001 dnat to 10.89.0.1:80; }; }'; try 5001
+    nft delete table ip podman; unguard_ports; try 5001`);
+  expect(result).toMatchObject({ stdout: 'Connection refused\nopen\nopen\nopen\n', stderr: '' });
 });

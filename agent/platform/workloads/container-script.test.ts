@@ -26,11 +26,11 @@ test.each([
 });
 
 test.each([
-  ['its settings are the same', 'new', 'new', 'container start'],
-  ['its settings have changed', 'old', 'old', 'rm create start'],
-  ['the node has rebooted', undefined, 'new', 'container start'],
-  ['its settings have changed during a reboot', undefined, 'old', 'container rm create start'],
-  ['somebody has deleted it', 'new', undefined, 'container create start'],
+  ['its settings are the same', 'new', 'new', 'container guard start'],
+  ['its settings have changed', 'old', 'old', 'rm create guard start'],
+  ['the node has rebooted', undefined, 'new', 'container guard start'],
+  ['its settings have changed during a reboot', undefined, 'old', 'container rm create guard start'],
+  ['somebody has deleted it', 'new', undefined, 'container create guard start'],
 ])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected) => {
   const folder = mkdtempSync(join(tmpdir(), 'container-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -47,6 +47,7 @@ test.each([
     'NAME=web LABEL=new MOUNTS_FILE=false',
     ...helpers,
     'create_permanent() { podman create; }',
+    'guard_ports() { podman guard; }',
     discard,
     '',
   ].join('\n');

@@ -24,6 +24,7 @@ import { eachFileFunction, file, mountsOf, SUBPATHS } from './container-mounts.t
 import { nameResolutionOf } from './container-names.ts';
 import { type PlannedContainer, type ScriptPart, type ServiceContext, specsOf } from './container-plan.ts';
 import { type ContainerSpec, mountsWritableFile, namespaceOwnersOf } from './container-spec.ts';
+import { portGuardVariables } from './container-ports.ts';
 import { portZoneVariables } from './container-udp.ts';
 import { bindTo } from './container-units.ts';
 import { type BundledFile, type ContainerGroup, IMAGE_FACTS, UNGATED_DATA } from './containers.ts';
@@ -124,6 +125,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     }),
     orderVariables(context, name, spec),
     portZoneVariables(service.name, spec),
+    portGuardVariables(service.isOffline === true ? { ...spec, ports: [] } : spec),
     environment.definitions,
     names.definitions,
     shellFunction('start_unit', `exec ${quoted(launchCommand(context, name, spec))}`),

@@ -124,6 +124,7 @@ on_run() {
   print_hosts >"$NAME.hosts"
   write_resolv "$gateway"
   join_peers "$id"
+  guard_ports
   start
 }
 
@@ -229,6 +230,7 @@ on_exited() {
     podman container cleanup "$container"
     is_stopped || remove
   fi
+  unguard_ports
   [ "$MOUNTS_FILE" = false ] || store_files || true
 }
 

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# A container's names and routes. container-names.ts and container-udp.ts define the variables and `print_hosts`.
+# A container's names and routes. container-names.ts, container-ports.ts and container-udp.ts define the variables and
+# `print_hosts`.
 # shellcheck disable=SC2154 # container.sh sets `gateway` and `number`
 
 # overwrite FILE SOURCE: in place, because the file is mounted, and without emptying it, because it is in use.
@@ -158,8 +159,16 @@ add_zone() {
 
 remove_zone() {
   [ -n "$UDP_PORTS" ] || return 0
-  for hook in prerouting output; do
-    chain="$TABLE zone_${hook}_$number"
-    nft "flush chain $chain; delete chain $chain" 2>/dev/null
-  done
+  for hook in prerouting output; do remove_chain "zone_${hook}_$number"; done
 }
+
+remove_chain() { nft "flush chain $TABLE $1; delete chain $TABLE $1" 2>/dev/null || true; }
+
+# Must run before Podman binds the ports. A node may lack nft.
+guard_ports() {
+  [ -n "$PORT_GUARDS" ] || return 0
+  remove_chain "ports_$number"
+  nft "table $TABLE { chain ports_$number { type filter hook input priority -3; $PORT_GUARDS; }; }" || true
+}
+
+unguard_ports() { [ -z "$PORT_GUARDS" ] || remove_chain "ports_$number"; }
