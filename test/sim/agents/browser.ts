@@ -1,4 +1,4 @@
-/** A client on the LAN that knows only an app's name. */
+/** A client on the LAN. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { decode, encode } from 'dns-packet';
@@ -15,10 +15,8 @@ export async function resolveName(name: string): Promise<string | undefined> {
   return packet && decode(packet).answers[0]?.data;
 }
 
-/** Null if the app answers at `http://APP.local`, and otherwise what happens instead. */
-export async function visit(app: string): Promise<string | null> {
-  const address = await resolveName(`${app}.local`);
-  if (address === undefined) return 'its name does not resolve';
+/** Returns the response to `GET /`, or what happens instead. */
+export async function request(address: string, port: number, host: string): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   let response = '';
   const onConnected = (connection): void => {
@@ -29,11 +27,19 @@ export async function visit(app: string): Promise<string | null> {
       },
       closed: () => resolve(response),
     });
-    connection.write(Buffer.from(`GET / HTTP/1.1\r\nHost: ${app}.local\r\nConnection: close\r\n\r\n`));
+    connection.write(Buffer.from(`GET / HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`));
   };
-  let close = Network.current.dial(address, 80, onConnected, resolve);
+  let close = Network.current.dial(address, port, onConnected, resolve);
   setTimeout(resolve, RESPONSE_MS, 'no response');
   const text = await promise;
   close();
+  return text;
+}
+
+/** Null if the app answers at `http://APP.local`, and otherwise what happens instead. */
+export async function visit(app: string): Promise<string | null> {
+  const address = await resolveName(`${app}.local`);
+  if (address === undefined) return 'its name does not resolve';
+  const text = await request(address, 80, `${app}.local`);
   return text.startsWith('HTTP/1.1 200') && text.endsWith(app) ? null : `${address}: ${text.split('\r')[0]}`;
 }

@@ -55,7 +55,8 @@ export async function checkPublication(
         before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true,
     ),
     hasHttp: wanted.hasHttp && before?.hasHttp !== true,
-    address: before?.address === wanted.address ? undefined : wanted.address,
+    // The mesh itself answers for an address that a service already has.
+    address: all.some(({ address }) => address === wanted.address) ? undefined : wanted.address,
   };
   if (input.name === undefined && input.address === undefined && input.ports.length === 0 && !input.hasHttp) return;
   const asked = members
@@ -88,7 +89,8 @@ export async function probeHere(
   { name, ports, hasHttp, address, service }: ParsedInputOf<Rpc['ingress.probe']>,
 ): Promise<OutputOf<Rpc['ingress.probe']>> {
   const self = platform.members.self();
-  if (service !== null && !gateway.isProxy() && self.capabilities?.sleeps !== true) return null;
+  const needsProxy = service !== null && (name !== undefined || hasHttp || ports.length > 0);
+  if (needsProxy && !gateway.isProxy() && self.capabilities?.sleeps !== true) return null;
   gateway.networks.refresh();
   const { lans, addresses } = gateway.networks;
   const portHolder = async (port: number, protocol: 'tcp' | 'udp'): Promise<string | null> => {

@@ -10,7 +10,10 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import {
   type Backend,
   type Candidate,
+  hasNodePortsOn,
   hostsOf,
+  HTTP_PORT,
+  HTTPS_PORT,
   isServedBy,
   type OccupiedPort,
   type Publication,
@@ -42,8 +45,22 @@ const proxyRecord = z.object({
   addresses: z.array(z.ipv4()).readonly(),
   /** The mesh-wide certificates that the proxy serves. */
   keys: z.array(keyKind).readonly().default([]),
+  /** The services that have port 80 or 443 of this node to themselves. */
+  webServices: z.array(z.string()).readonly().optional(),
 });
 type ProxyRecord = z.infer<typeof proxyRecord>;
+
+/** The record of a node that is no proxy, but may hold the floating addresses of its own replicas. */
+const holderRecord = proxyRecord.pick({ obstacles: true });
+type HolderRecord = z.infer<typeof holderRecord>;
+
+export const describeOccupant = (service: string, port: number): string => `service ${service} uses port ${String(port)}`;
+
+/** Whether a proxy cannot serve a name only because the owner has given its port 80 or 443 to a service. */
+export function yieldsWebPort({ obstacles, webServices = [] }: ProxyRecord, name: string): boolean {
+  const texts = webServices.flatMap((service) => [HTTP_PORT, HTTPS_PORT].map((port) => describeOccupant(service, port)));
+  return texts.includes(obstacles[name] ?? '');
+}
 
 export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName, 'author'>): string =>
   `name ${name} ${[port, ...on, ...allow].join(' ')}`;
@@ -60,11 +77,15 @@ export class Directory {
   readonly added: FeatureStore<AddedName>;
   /** The record of each node that is a proxy, under the key `NODE/proxy`. */
   readonly proxies: FeatureStore<ProxyRecord>;
+  /** The record of each other node that may hold an address, under the key `NODE/holder`. */
+  readonly holders: FeatureStore<HolderRecord>;
   services: readonly Publication[] = [];
   occupied: readonly OccupiedPort[] = [];
   addressSettingsOf: (service: string) => string[] = () => [];
   /** This node's proxy record, which the store may not have yet. Undefined if this node is not a proxy. */
   own: ProxyRecord | undefined;
+  /** The same for this node's holder record. At most one of the two is defined. */
+  ownAsHolder: HolderRecord | undefined;
   page: Page | undefined;
   /** The hosts under which this node serves the web page. Undefined if it does not serve the page. */
   ownHosts: OwnHosts | undefined;
@@ -76,9 +97,14 @@ export class Directory {
     this.#platform = platform;
     this.added = platform.store.at('trusted/names/', addedName).cached();
     this.proxies = platform.store.at('nodes/', proxyRecord).cached();
+    this.holders = platform.store.at('nodes/', holderRecord).cached();
     const parsed = localSettings.transform(({ certificate }) => new X509Certificate(certificate));
     this.#local = platform.store.at(HTTPS_KEYS, parsed).cached();
     this.#domain = platform.store.at(HTTPS_KEYS, domainSettings).cached();
+  }
+
+  get self(): string {
+    return this.#platform.members.self().aid;
   }
 
   /** The certificate of the local authority. */
@@ -209,10 +235,29 @@ export class Directory {
     });
   }
 
+  /** Returns the online proxies, and the online nodes that hold only the addresses of their own replicas. */
+  possibleHolders(): readonly (Candidate & ProxyRecord)[] {
+    const others = this.#platform.members.online().flatMap((member) => {
+      const record = member.self ? this.ownAsHolder : this.holders.local.list(`${member.aid}/holder`).entries[0]?.value;
+      if (record === undefined || hasFailedFeature(member, 'ingress')) return [];
+      return [{ ...record, addresses: [], keys: [], node: member.aid, isDraining: member.capabilities?.drain !== undefined }];
+    });
+    return [...this.online(), ...others];
+  }
+
+  /** Returns the nodes that can hold the floating address of these publications. */
+  candidatesFor(address: string, sharers: readonly Publication[]): readonly Candidate[] {
+    const needsNode = (node: string): boolean => sharers.some((each) => hasNodePortsOn(each, node));
+    const proxies = this.online().map(({ node }) => node);
+    const nodes = this.possibleHolders().filter(({ node }) => this.isOnline(node) && (proxies.includes(node) || needsNode(node)));
+    return [...new Set(sharers.flatMap((each) => this.candidates(each, address, nodes)))];
+  }
+
   /**
    * Returns the nodes that can serve a name, and if `address` is given, can also hold that floating address. Nodes with
    * HTTPS displace the others. A replica's node may hold the address even if it cannot serve the name, as when another
-   * app has its port 80, because only that node has the replica's own ports.
+   * app has its port 80, because only that node has the replica's own ports. If services have the web ports of all
+   * proxies, a name leads to one of those, but never the name of the web page.
    */
   candidates(publication: Publication, address?: string, online = this.online()): readonly Candidate[] {
     const { name, hasHttp, backends } = publication;
@@ -222,6 +267,8 @@ export class Directory {
       return !Object.hasOwn(obstacles, address) && (servesName || backends.some((each) => each.node === node));
     };
     const able = online.filter(({ node, obstacles }) => isFree(node, obstacles) && isServedBy(publication, node));
+    if (able.length === 0 && address === undefined && publication.service !== null)
+      return online.filter((each) => yieldsWebPort(each, name));
     const secure = able.filter(({ keys }) => keys.includes('local'));
     return hasHttp && address === undefined && secure.length > 0 ? secure : able;
   }

@@ -5,13 +5,15 @@ import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { byAddress, wantsAddress } from './address-holder.ts';
 import { Certificates } from './certificates.ts';
 import { contract } from './contract.ts';
-import type { Directory, Obstacles } from './directory.ts';
+import { describeOccupant, type Directory, type Obstacles } from './directory.ts';
 import { Forwarder } from './forwarder.ts';
 import { INTERIM_PROXY, type InterimProxy, type Routes } from './interim-proxy.ts';
 import { FloatingAddress } from './floating-address.ts';
@@ -26,6 +28,7 @@ import { Networks } from './networks.ts';
 import type { Pool } from './pool.ts';
 import {
   chooseNode,
+  hasNodePortsOn,
   hostsOf,
   HTTP_PORT,
   HTTPS_PORT,
@@ -44,6 +47,12 @@ const OBSTACLE_CHARACTERS_MAX = 24_000;
 /** How long after the agent's start a backend may be in each state only because the agent has not heard from it. */
 const UNKNOWN_MS = { healthy: 0, failing: 0, offline: 15 * SECOND, pending: MINUTE };
 
+/** Makes a key of the store have this value, or deletes it for undefined. */
+async function keep<Value>(store: FeatureStore<Value>, key: string, value: Value | undefined): Promise<void> {
+  if (isDeepStrictEqual(store.local.get(key)?.value, value)) return;
+  await (value === undefined ? store.delete(key) : store.put(key, value));
+}
+
 export class Gateway {
   readonly networks: Networks;
   readonly names: MulticastNames;
@@ -61,6 +70,8 @@ export class Gateway {
   readonly #interim: InterimProxy;
   readonly #startedAt = systemClock.mono();
   #wanted: readonly Listener[] = [];
+  /** The publications of each floating address that this node may hold. */
+  #holdable: ReadonlyMap<string, readonly Publication[]> = new Map();
   /** The directory's occupied ports by their number, as of the last `sync`. */
   #occupants: ReadonlyMap<number, Directory['occupied']> = new Map();
   /** True while the interim proxy of the earlier agent still serves alone, and that agent's record stays valid. */
@@ -115,6 +126,7 @@ export class Gateway {
     const all = this.#directory.publications();
     const isProxy = this.isProxy(all);
     this.served = isProxy ? all.filter((each) => isServedBy(each, self)) : [];
+    this.#holdable = this.#holdableAddresses(all, isProxy);
     this.#forwarder.route(this.served, self);
     // A suspected node is often only slow, so its connections stay.
     const alive = members.list().filter((each) => each.liveness === 'suspect' || this.#directory.isServing(each));
@@ -128,6 +140,7 @@ export class Gateway {
     if (!this.#isDeferring) this.listeners.set(this.#wanted);
     const hasWork = all.length > 0 || this.servesDns || this.#directory.hasHttps;
     this.#directory.own = isProxy && hasWork ? this.#ownRecord() : undefined;
+    this.#directory.ownAsHolder = isProxy || this.#holdable.size === 0 ? undefined : { obstacles: this.#obstacles() };
     this.#directory.refreshOwnHosts();
     const { ownHosts } = this.#directory;
     const page = this.served.find(({ isPage }) => isPage === true);
@@ -152,12 +165,12 @@ export class Gateway {
     this.#placeAddresses(self);
   }
 
-  /** Writes this node's proxy record to the store, so that the other nodes learn what it can serve. */
+  /** Writes this node's records to the store, so that the other nodes learn what it can serve. */
   async report(): Promise<void> {
-    const { own: record, proxies } = this.#directory;
-    const key = `${this.#platform.members.self().aid}/proxy`;
-    if (this.#interim.isRunning() || isDeepStrictEqual(proxies.local.get(key)?.value, record)) return;
-    await (record === undefined ? proxies.delete(key) : proxies.put(key, record));
+    const { own, proxies, ownAsHolder, holders } = this.#directory;
+    const self = this.#platform.members.self().aid;
+    if (this.#interim.isRunning()) return;
+    await Promise.all([keep(proxies, `${self}/proxy`, own), keep(holders, `${self}/holder`, ownAsHolder)]);
   }
 
   knowsBackends(): boolean {
@@ -184,6 +197,7 @@ export class Gateway {
       return false;
     });
     if (!isRelieved) this.#directory.own = undefined;
+    this.#directory.ownAsHolder = undefined;
     // The other nodes then take over this node's names and addresses at once. Without a quorum, they do so when they
     // find it offline.
     const withdrawn = Promise.race([
@@ -211,10 +225,10 @@ export class Gateway {
   }
 
   /** Why the proxy does not have a port that it wants. */
-  portObstacle(port: Port): string | undefined {
+  #portObstacle(port: Port): string | undefined {
     const occupant = this.#occupant(port);
     if (occupant === undefined) return this.listeners.failureOf(port.port, port.protocol);
-    return `service ${occupant} uses port ${String(port.port)}`;
+    return describeOccupant(occupant, port.port);
   }
 
   #hasProxy(node: string, name: string): boolean {
@@ -224,8 +238,10 @@ export class Gateway {
 
   #ownRecord(): Directory['own'] {
     const isListening = this.listeners.has(HTTPS_PORT, 'tcp') && !this.listeners.isOpening(HTTPS_PORT, 'tcp');
+    const webServices = this.#directory.occupied.filter(isWebPort).map(({ service }) => service);
     return {
       obstacles: this.#obstacles(),
+      ...(webServices.length > 0 && { webServices: [...new Set(webServices)] }),
       addresses: this.networks.lans.slice(0, 4).map(({ address }) => address),
       keys: keyKind.options.filter((kind) => isListening && this.keys.get(kind) !== undefined),
     };
@@ -340,17 +356,17 @@ export class Gateway {
   }
 
   #obstacles(): Obstacles {
-    const found: [string, string | undefined][] = this.served.flatMap((publication) => {
-      const { name, service, address, ports } = publication;
+    const ofNames = this.served.map((publication) => {
+      const { name, service, ports } = publication;
       const blocked = [...this.#webPorts(publication), ...ports].map((port) =>
-        this.#occupant(port) === service ? undefined : this.portObstacle(port),
+        this.#occupant(port) === service ? undefined : this.#portObstacle(port),
       );
-      const own: [string, string | undefined] = [name, blocked.find(Boolean) ?? this.certificates.failureOf(name)];
-      return address === undefined
-        ? [own]
-        : [own, [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure]];
+      return [name, blocked.find(Boolean) ?? this.certificates.failureOf(name)] as const;
     });
-    const obstacles = found.filter(([, why]) => why !== undefined);
+    const ofAddresses = [...this.#holdable.keys()].map(
+      (address) => [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure] as const,
+    );
+    const obstacles = [...ofNames, ...ofAddresses].filter(([, why]) => why !== undefined);
     const length = Math.min(200, Math.floor(OBSTACLE_CHARACTERS_MAX / obstacles.length));
     return Object.fromEntries(obstacles.map(([key, why = '']) => [key, why.slice(0, length)]));
   }
@@ -363,28 +379,26 @@ export class Gateway {
     return isSubnetEdge(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
   }
 
-  /**
-   * Decides which floating addresses this node holds. Moving an address ends its connections, so a node keeps it unless
-   * the node drains or another node has the only healthy replica.
-   */
+  /** Returns the floating addresses that this node may hold. One that is no proxy holds only those of its own replicas. */
+  #holdableAddresses(all: readonly Publication[], isProxy: boolean): ReadonlyMap<string, readonly Publication[]> {
+    const { members } = this.#platform;
+    const { aid, access } = members.self();
+    const mayHost = !members.isRefused() && access?.rights.host === true;
+    const isHoldable = (sharers: readonly Publication[]): boolean =>
+      isProxy || (mayHost && sharers.some((each) => hasNodePortsOn(each, aid)));
+    return new Map([...byAddress(all)].filter(([, sharers]) => isHoldable(sharers)));
+  }
+
+  /** Decides which floating addresses this node holds. */
   #placeAddresses(self: string): void {
     for (const [address, floating] of this.addresses)
-      if (!this.served.some((each) => each.address === address) && this.addresses.delete(address))
-        void floating.want(undefined);
-    for (const publication of this.served) {
-      const { address, backends } = publication;
-      if (address === undefined) continue;
+      if (!this.#holdable.has(address) && this.addresses.delete(address)) void floating.want(undefined);
+    for (const [address, sharers] of this.#holdable) {
       const floating = this.addresses.get(address) ?? new FloatingAddress(this.#platform, address, () => this.sync());
       this.addresses.set(address, floating);
-      const candidates = this.#directory
-        .candidates(publication, address)
-        .filter(({ node }) => this.#directory.isOnline(node));
-      const chosen = chooseNode(publication, candidates);
-      const stateOn = (node: string | undefined): string => backends.find((each) => each.node === node)?.state ?? '';
-      const isGoodEnough = ['healthy', 'pending'].includes(stateOn(self)) || stateOn(chosen) !== 'healthy';
-      const stays =
-        floating.isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
-      const isWanted = (stays || chosen === self) && !this.names.isReplaced(`${publication.name}.local`);
+      const isReplaced = sharers.some(({ name }) => this.names.isReplaced(`${name}.local`));
+      const candidates = this.#directory.candidatesFor(address, sharers);
+      const isWanted = !isReplaced && wantsAddress(sharers, candidates, self, floating.isHeld);
       void floating.want(isWanted ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined);
     }
   }

@@ -80,7 +80,8 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
   const { keys } = gateway;
   const problems = domainProblems(directory, gateway, clock.wall());
   const missing = [...keys.failures].find(([kind]) => keys.get(kind) === undefined)?.[1];
-  const obstacle = gateway.portObstacle({ port: HTTPS_PORT, protocol: 'tcp' }) ?? missing;
+  // A service that has port 443 of this node is no failure: the owner has chosen that.
+  const obstacle = gateway.listeners.failureOf(HTTPS_PORT, 'tcp') ?? missing;
   const node = members.self().name;
   const verify = verifyRemedy(node);
   if (obstacle !== undefined && directory.own !== undefined)

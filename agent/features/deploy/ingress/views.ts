@@ -5,9 +5,9 @@ import { fact, met, type Obligation, pending } from '#agent/platform/health/obli
 import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import type { NameView } from './contract.ts';
-import type { Directory } from './directory.ts';
+import { type Directory, yieldsWebPort } from './directory.ts';
 import { DNS_PORT, type Gateway } from './gateway.ts';
-import { certificateSecret, chooseNode, hostsOf, type Publication } from './public/publication.ts';
+import { certificateSecret, chooseNode, hostsOf, isServedBy, type Publication } from './public/publication.ts';
 
 const EXPIRY_WARNING_MS = 21 * DAY;
 const UNREACHABLE_MS_MAX = MINUTE;
@@ -98,7 +98,8 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
   for (const { name, service } of gateway.served) {
     const why = Object.entries(directory.own?.obstacles ?? {}).find(([key]) => key === name)?.[1];
     const next = 'Remove the cause, or turn the setting ingress.proxy off on that node.';
-    if (why !== undefined)
+    const isOwnersChoice = directory.own !== undefined && yieldsWebPort(directory.own, name);
+    if (why !== undefined && !isOwnersChoice)
       problems.push({
         code: 'PROXY_LIMITED',
         severity: 'notice',
@@ -112,7 +113,7 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
   problems.push(...gateway.served.flatMap((each) => [...unreachable(each, gateway), ...uncovered(each, gateway)]));
   return [
     ...problems,
-    ...(directory.own === undefined
+    ...((directory.own ?? directory.ownAsHolder) === undefined
       ? []
       : directory.publications().flatMap((each) => problemsOf(each, directory, gateway))),
   ];
@@ -156,15 +157,22 @@ function unreachable({ name, service, backends }: Publication, gateway: Gateway)
   ];
 }
 
+/** Returns a node on which the service's own ports are open, unless `holder` has a replica too. */
+function otherNodeOf({ hasNodePorts, backends }: Publication, holder: string): string | undefined {
+  if (hasNodePorts !== true || backends.some(({ node }) => node === holder)) return undefined;
+  return backends.find(({ state }) => state === 'healthy')?.node;
+}
+
 function problemsOf(publication: Publication, directory: Directory, gateway: Gateway): Problem[] {
   const { name, address, service, backends } = publication;
+  const sharers = address === undefined ? [] : directory.services.filter((each) => each.address === address);
   const problems: Problem[] = [];
   const links = { explains: [fact('reachable', name)], dependsOn: [...needsOf(publication), fact('quorum')] };
   const add = (code: string, text: string, next: Advice | string): void =>
     void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, ...advise`${next}`, ...links });
   const reasons = (key: string): string =>
     directory
-      .online()
+      .possibleHolders()
       .flatMap(({ node, obstacles }) =>
         Object.hasOwn(obstacles, key) ? [`${gateway.networks.nameOf(node)}: ${obstacles[key] ?? ''}`] : [],
       )
@@ -182,13 +190,25 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
       `${name}.local is taken by the device at ${holder}`,
       'Rename that device, or publish under another name.',
     );
+  const proxies = directory.online().filter(({ node }) => isServedBy(publication, node));
+  const isServed = proxies.some(({ obstacles }) => !Object.hasOwn(obstacles, name));
+  const isYielded = !isServed && proxies.some((each) => yieldsWebPort(each, name));
+  if (isYielded)
+    problems.push({
+      code: 'PROXY_LIMITED',
+      severity: 'notice',
+      scope: 'mesh',
+      subject: name,
+      text: `the mesh's proxy does not serve ${name}.local (${reasons(name)})`,
+      next: 'Route that name in your own proxy, or add a node.',
+    });
   if (directory.isOrphaned(publication))
     add(
       'NAME_UNSERVED',
       `${name}.local is off: its nodes are no longer members`,
       advise`Add it again on another node, or run ${removal(name)}.`,
     );
-  else if (directory.candidates(publication).length === 0)
+  else if (!isServed && !isYielded && directory.ownAsHolder === undefined)
     add('NAME_UNSERVED', `no node answers for ${name}.local (${reasons(name)})`, 'Remove the cause on one node.');
   else if (service === null && backends[0]?.state === 'failing')
     add(
@@ -196,7 +216,7 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
       `${name}.local is off: ${backends[0].detail}`,
       advise`Remove that cause, or run ${removal(name)}.`,
     );
-  else if (address !== undefined && directory.candidates(publication, address).length === 0)
+  else if (address !== undefined && directory.candidatesFor(address, sharers).length === 0)
     add(
       'NAME_UNSERVED',
       `no node can hold ${address} (${reasons(address)})`,
@@ -208,5 +228,15 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
       `no node holds ${address}, because most voters do not answer`,
       'Bring the voters online, and upgrade older ones.',
     );
+  else if (address !== undefined && gateway.addresses.get(address)?.isHeld === true) {
+    const elsewhere = otherNodeOf(publication, directory.self);
+    const { networks } = gateway;
+    if (elsewhere !== undefined)
+      add(
+        'NAME_UNSERVED',
+        `clients do not reach ${service ?? name} at ${address}: it runs on ${networks.nameOf(elsewhere)}, but ${networks.nameOf(directory.self)} has that address`,
+        'If this lasts, let all apps with that address run on one node, or give this one an address of its own.',
+      );
+  }
   return problems;
 }

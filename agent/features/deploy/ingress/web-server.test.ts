@@ -205,6 +205,12 @@ test('a chunked response is read whole, however it is split', async () => {
   await fc.assert(property, { seed: 1 });
 });
 
+test('a shared address leads to the app with a web page, and an unknown host at that address gets no 404', async () => {
+  const broker = { ...published('broker', await saying('broker'), { address: '127.0.0.1' }), hasHttp: false };
+  const { ask } = await start([broker, published('web', await saying('web'), { address: '127.0.0.1' })], []);
+  expect([await ask('http://127.0.0.1/'), await ask('http://wiki.home.test/')]).toEqual(['web', 503]);
+});
+
 test('the floating address of an app with its own port 80 gets no 404 from another node', async () => {
   const proxy = { ...published('proxy', await saying('proxy'), { address: '10.0.0.53' }), hasHttp: false };
   const { ask } = await start([proxy], []);

@@ -77,9 +77,11 @@ export class WebServer {
   set(pools: readonly Pool[], self: string): void {
     this.#sites = new Map();
     // If two names have the same host, the earlier name wins.
-    for (const pool of pools.toReversed())
-      for (const host of [...hostsOf(pool.publication), pool.publication.address ?? []].flat())
-        this.#sites.set(host, { pool });
+    for (const pool of pools.toReversed()) for (const host of hostsOf(pool.publication)) this.#sites.set(host, { pool });
+    // A shared address leads to the service that publishes port 80, or else to one with a web page.
+    const claimOf = (pool: Pool): number => 2 * Number(siteOn(pool, HTTP_PORT) !== undefined) + Number(pool.publication.hasHttp);
+    for (const pool of pools.toSorted((a, b) => claimOf(b) - claimOf(a)).toReversed())
+      if (pool.publication.address !== undefined) this.#sites.set(pool.publication.address, { pool });
     const runsHere = ({ publication }: Pool): number => Number(publication.backends.some(({ node }) => node === self));
     const nearestFirst = pools.toSorted((a, b) => runsHere(b) - runsHere(a));
     this.#defaults = new Map(
@@ -163,14 +165,12 @@ export class WebServer {
       return true;
     }
     if (url === '/' && this.#leadsToPage(host) && this.#serveEntry(host, request, response)) return true;
-    const pool = this.#sites.get(host)?.pool;
-    if (pool === undefined) return false;
-    const { address, hasHttp } = pool.publication;
-    // An app with its node's own port 80 is on its way to this address, and a client may cache a 404.
-    if (host === address && !hasHttp && siteOn(pool, HTTP_PORT) === undefined) {
+    if (this.#awaitsApp(host, request.socket)) {
       sendText(response, 503, 'nothing serves HTTP at this address now', ['Retry-After', '5']);
       return true;
     }
+    const pool = this.#sites.get(host)?.pool;
+    if (pool === undefined) return false;
     const redirects = !isSecure(request) && this.#redirects(host, pool.publication, request);
     if (!redirects && pool.publication.isPage !== true) return false;
     if (!pool.admits(clientOf(request.socket))) return false;
@@ -179,6 +179,16 @@ export class WebServer {
       sendText(response, 308, `use ${location}`, ['Location', location]);
     } else this.#servePage(request, response);
     return true;
+  }
+
+  /**
+   * Whether a request to a floating address has no site here. An app with its node's own port 80 may be on its way to
+   * that address, and a client may cache a 404.
+   */
+  #awaitsApp(host: string, socket: Socket): boolean {
+    const pool = this.#sites.get(host)?.pool;
+    if (pool === undefined) return this.#sites.has(ownAddressOf(socket)) && this.#defaultFor(host, HTTP_PORT) === undefined;
+    return host === pool.publication.address && !pool.publication.hasHttp && siteOn(pool, HTTP_PORT) === undefined;
   }
 
   #servePage(request: Request, response: Response): void {

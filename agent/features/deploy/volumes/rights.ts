@@ -48,7 +48,11 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.read-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.claim-folders': ({ service }) => [volumesOf(service, 'replace'), volumesOf(service, 'export')],
-    'volumes.move': named('move'),
+    'volumes.move': ({ volume }) => {
+      const service = serviceOf(parts, volume);
+      const moved = new Set([service, ...(parts.plans.get(service)?.group?.apps ?? [])]);
+      return Array.from(moved, (name) => volumesOf(name, 'move'));
+    },
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>
       isMovingIn(platform, serviceOf(parts, input.volume), principal) ? [] : named('replace')(input),

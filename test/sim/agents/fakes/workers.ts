@@ -6,12 +6,15 @@ import { features } from '#agent/features.ts';
 import { work } from '#agent/features/maintenance/backups/worker/main.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { currentProcess } from '../os/processes.ts';
+import { isAddressScript, runAddressScript } from './floating-addresses.ts';
 import { simulateRemoteTargets } from './remote-targets.ts';
 
 /** The latest ones. */
 export const workerTasks = [];
 
-function launch({ command, environment }) {
+function launch(workload) {
+  if (isAddressScript(workload)) return runAddressScript(workload);
+  const { command, environment } = workload;
   if (environment.ROBONET_PROGRAM !== 'backup-worker') throw new Error(`${command[0]} is not simulated`);
   const agent = currentProcess();
   const child = agent.host.spawn();

@@ -31,6 +31,8 @@ export class Network {
   /** That of the run in progress. */
   static current: Network;
   readonly hosts: NetworkHost[] = [];
+  /** The floating addresses on the hosts' interfaces, each with the time at which the kernel removes it. */
+  readonly leases = new Set<{ readonly address: string; readonly host: NetworkHost; until: number }>();
   readonly sites = new Sites<NetworkHost>();
   /** Each says whether it drops the packets from one host to another. */
   readonly cuts = new Set<(from: Host, to: Host) => boolean>();
@@ -67,6 +69,10 @@ export class Network {
   /** No segment is on its way between two hosts that reach each other. */
   get isIdle(): boolean {
     return this.#busyUntil < now();
+  }
+
+  holdersOf(floating: string): NetworkHost[] {
+    return [...this.leases].flatMap(({ address, host, until }) => (address === floating && until > now() ? [host] : []));
   }
 
   freePort(): number {
@@ -164,7 +170,8 @@ export class Network {
   }
 
   #hostAt(address: string, self: NetworkHost): NetworkHost | undefined {
-    return address === '127.0.0.1' ? self : this.hosts.find((host) => host.address === address);
+    if (address === '127.0.0.1') return self;
+    return this.hosts.find((host) => host.address === address) ?? this.holdersOf(address)[0];
   }
 }
 

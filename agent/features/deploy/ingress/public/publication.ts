@@ -43,7 +43,10 @@ export interface Publication {
   readonly hasHttp: boolean;
   readonly ports: readonly (Port & { readonly target: number })[];
   readonly domains: readonly string[];
+  /** The floating address, which other services may have too. */
   readonly address: string | undefined;
+  /** True if clients use ports that only a replica's own node has. */
+  readonly hasNodePorts?: boolean;
   readonly allow: readonly string[];
   readonly backends: readonly Backend[];
   readonly redirect?: boolean | undefined;
@@ -82,6 +85,10 @@ export const isWebPort = ({ port, protocol }: Port): boolean =>
   protocol === 'tcp' && (port === HTTP_PORT || port === HTTPS_PORT);
 export const isServedBy = ({ service, isPage, backends }: Publication, proxy: string): boolean =>
   service !== null || isPage === true || backends.some(({ node }) => node === proxy);
+
+/** Whether a node has a replica with ports that no other node forwards. */
+export const hasNodePortsOn = ({ hasNodePorts, backends }: Publication, node: string): boolean =>
+  hasNodePorts === true && backends.some((backend) => backend.node === node);
 
 export function publicationOf(
   service: string,
@@ -132,11 +139,10 @@ export function linksOf(
   return [...(links.length > 0 ? links : [host]), ...(address === undefined ? [] : [address])];
 }
 
-/** Returns a host, address or port that `wanted` requests and `other` already has, if any. */
+/** Returns a host or port that `wanted` requests and `other` already has, if any. */
 export function overlapOf(wanted: Publication, other: Publication): string | undefined {
   const host = hostsOf(wanted).find((each) => hostsOf(other).includes(each));
   if (host !== undefined) return host;
-  if (wanted.address !== undefined && wanted.address === other.address) return wanted.address;
   const port = wanted.ports.find((each) => !isWebPort(each) && other.ports.some((theirs) => isSamePort(theirs, each)));
   return port && `port ${String(port.port)}/${port.protocol}`;
 }

@@ -10,6 +10,7 @@ import {
   type Route,
 } from '#agent/features/deploy/ingress/public/publication.ts';
 import { isLoopback, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import { usesNodeAddress } from '../public/addresses.ts';
 import type { ReplicaStatus } from '../public/schemas.ts';
 import { portsOf } from '../public/versions.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -38,7 +39,10 @@ export function occupiedBy(service: string, spec: ServiceSpec): readonly Occupie
 }
 
 export function publicationFor(name: string, spec: ServiceSpec, page?: ReplicaStatus['page']): Publication {
-  return publicationOf(name, spec.publish ?? {}, routeTo(spec, page).http !== undefined);
+  const publication = publicationOf(name, spec.publish ?? {}, routeTo(spec, page).http !== undefined);
+  // A service without containers has one port, and every proxy serves it if it is behind the name.
+  const isBehindName = spec.containers === undefined && publication.hasHttp;
+  return { ...publication, hasNodePorts: usesNodeAddress(spec) && !isBehindName };
 }
 
 /**

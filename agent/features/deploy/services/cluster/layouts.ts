@@ -1,6 +1,6 @@
 /** Gathers what `place` needs from this node's copy of the store and its member list, and keeps the result until either changes. */
 import { mountsWritableFile } from '#agent/platform/workloads/container-spec.ts';
-import type { VolumePlan, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
+import type { AddressGroup, VolumePlan, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
 import { copiesWanted } from '#agent/features/deploy/volumes/public/copies.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -16,6 +16,9 @@ import {
   place,
   rank,
 } from '../placement/place.ts';
+import { groupMoveWarnings } from '#agent/features/deploy/volumes/public/address-group.ts';
+import { withGroups } from '../placement/address-groups.ts';
+import { groupAddressOf } from './shared-address.ts';
 import { followedDevicesOf, staysWithPaths } from '../placement/devices.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { closedAddressWarnings } from '../public/addresses.ts';
@@ -54,6 +57,7 @@ type Wanted = Pick<
  * name has, so that they are placed separately from a service of the same name without volumes.
  */
 const appNameOf = (name: string, { use }: Wanted): string => (use === 'removed' ? `${name}/` : name);
+const groupIn = ({ apps }: Cluster, name: string): AddressGroup | undefined => apps.find((app) => app.name === name)?.group;
 const idsOf = (members: readonly NodeView[]): string[] => members.map(({ aid }) => aid);
 
 export class Layouts {
@@ -110,7 +114,26 @@ export class Layouts {
   /** Returns the nodes in order of preference for one replica of a definition, which need not be stored yet. */
   rank(name: string, spec: ServiceSpec): readonly string[] {
     const { hosts, apps } = this.cluster();
-    return rank(hosts, this.#appOf(name, { ...spec, replicas: 1 }), new Load(apps)).map(({ id }) => id);
+    const one = { ...spec, replicas: 1 };
+    const group = groupAddressOf(one) === undefined ? undefined : groupIn(this.supposing(name, one), name);
+    return group?.order ?? rank(hosts, this.#appOf(name, one), new Load(apps)).map(({ id }) => id);
+  }
+
+  /** Returns the group of a service that shares its floating address. As cheap as `replicaOrderOf`. */
+  groupOf(name: string): AddressGroup | undefined {
+    const { cluster } = this.#last?.revision === this.#records.revision ? this.#last.placed : this.current();
+    return groupIn(cluster, name);
+  }
+
+  /** Returns the cluster with a definition that is not stored yet. `homeNode` would get the app's live folders. */
+  supposing(name: string, spec: ServiceSpec, homeNode?: string): Cluster {
+    const { hosts, apps } = this.cluster();
+    const { volumes, created = Infinity } = apps.find((each) => each.name === name) ?? {};
+    const planned = this.#appOf(name, spec);
+    const node = homeNode ?? volumes?.holder;
+    const app = { ...planned, created, volumes, homeNode: homeNode ?? planned.homeNode, runsOn: node === undefined ? planned.runsOn : [node] };
+    const others = apps.filter((each) => each.name !== name).map(({ group: _present, ...each }) => each);
+    return withGroups({ hosts, apps: [...others, app] });
   }
 
   /**
@@ -124,8 +147,8 @@ export class Layouts {
   #place(states: ReadonlyMap<string, VolumeState>): Placed {
     const apps = new Map<string, App>();
     const wanted = new Map<string, Wanted>();
-    for (const { key: name, value } of this.#records.all()) {
-      const app = this.#appOf(name, value.spec);
+    for (const { key: name, value, created } of this.#records.all()) {
+      const app = { ...this.#appOf(name, value.spec), created };
       apps.set(name, app);
       if (app.wantsVolumes && !isGlobal(value.spec)) wanted.set(name, this.#wantedBy(value.spec, app));
     }
@@ -154,13 +177,15 @@ export class Layouts {
     for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
 
     const online = this.#relevant(this.#platform.members.online()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const cluster = { hosts: online.flatMap((member) => hostOf(member) ?? []), apps: [...apps.values()] };
+    const cluster = withGroups({ hosts: online.flatMap((member) => hostOf(member) ?? []), apps: [...apps.values()] });
+    const groups = new Map(cluster.apps.map(({ name, group }) => [name, group]));
     const layouts = place(cluster);
     const plans = new Map<string, VolumePlan>();
     for (const [name, want] of wanted)
       plans.set(name, {
         ...want,
-        moveWarnings: want.use === 'running' ? this.#moveWarningsOf(name, states.get(name)) : [],
+        group: groups.get(appNameOf(name, want)),
+        moveWarnings: want.use === 'running' ? [...this.#moveWarningsOf(name, states.get(name)), ...groupMoveWarnings(name, groups.get(name))] : [],
         epoch: states.get(name)?.epoch,
         homeNode: this.#records.deploymentsOf(name).homeNode,
         layout: layouts.get(appNameOf(name, want))?.volumes,
@@ -198,6 +223,7 @@ export class Layouts {
       formerNodes: replicas.length === 0 ? this.#records.deploymentsOf(name).formerNodes : undefined,
       homeNode: this.#records.deploymentsOf(name).homeNode,
       wantsVolumes: hasVolumes(spec),
+      address: groupAddressOf(spec),
       isGlobal: isGlobal(spec),
     };
   }

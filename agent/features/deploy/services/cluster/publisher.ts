@@ -37,6 +37,7 @@ import {
 import type { Nodes } from './nodes.ts';
 import { confinementOf, presenceOn } from './presence.ts';
 import { withholdsFrontend } from './serving.ts';
+import { requireShareable, sharersOf } from './shared-address.ts';
 import type { Records } from '../records/records.ts';
 import { isPrivileged, portsOf } from '../public/versions.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -112,6 +113,7 @@ export class Publisher {
 
   async check(name: string, spec: ServiceSpec, isMovingIn = false): Promise<void> {
     if (spec.publish === undefined) return;
+    requireShareable({ name, spec }, sharersOf(this.#records, name, spec));
     const wanted = publicationFor(name, spec);
     if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
       throw refused(`${name} has no port to publish`, inTerminal('Add --port with the port that it listens on.'));
@@ -161,6 +163,9 @@ export class Publisher {
       const taken = theirs && endpointsOf(other, theirs).find((each) => wanted.includes(each));
       if (taken !== undefined) add(`${other} is protected`, `use its ${taken}`);
     }
+    const choosesOtherNodes = before !== undefined && (before.needs !== spec.needs || before.on.join() !== spec.on.join());
+    for (const other of choosesOtherNodes ? sharersOf(this.#records, name, spec) : [])
+      if (this.#isProtected(other.name)) add(`${other.name} is protected`, 'choose the nodes of its address');
     return touches;
   }
 

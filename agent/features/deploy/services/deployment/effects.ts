@@ -12,6 +12,8 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { addressEffects } from './address-effects.ts';
 import type { Draft } from './draft.ts';
 import { replacedEdits } from './kept-settings.ts';
+import { sharersOf } from '../cluster/shared-address.ts';
+import { sharedAddressEffects } from './shared-address-effects.ts';
 import { sharedNetworks } from './shared-networks.ts';
 import { selects, canariesOf } from '../records/node-selectors.ts';
 
@@ -32,9 +34,9 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...singleNodes(draft, change),
     ...(change.isUnchanged || draft.succession !== undefined
       ? []
-      : [...addressEffects(draft, change.spec), ...replacedEdits(draft)]),
+      : [...addressEffects(draft, change.spec), ...sharedAddressEffects(draft, change.spec), ...replacedEdits(draft)]),
     ...networks(draft, change),
-    ...floatingAddress(draft, change),
+    ...(sharersOf(draft.parts.records, draft.name, change.spec).length > 0 ? [] : floatingAddress(draft, change)),
     ...fallback(draft, change),
     ...outsideFiles(change),
     ...shellVariables(change),

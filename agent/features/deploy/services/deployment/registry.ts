@@ -24,6 +24,7 @@ import { errors, refused } from '../public/errors.ts';
 import { actorOf, type Change, keptSources, supplierOf, withChange } from '../records/history.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { usesWebPort } from '../cluster/endpoints.ts';
+import { sharersOf } from '../cluster/shared-address.ts';
 import { requireReadable } from '../cluster/spec-format.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { subjectOf } from '../cluster/permissions.ts';
@@ -182,6 +183,8 @@ export class Registry {
     // A renamed app keeps ports and a node that the checks would find taken by itself.
     if (succession === undefined) await this.#parts.publisher.check(name, spec, isMovingIn);
     await requireReadable(this.#parts, name, spec);
+    if (succession === undefined && before?.publish?.address !== spec.publish?.address && sharersOf(this.#parts.records, name, spec).length > 0)
+      await requireReadable(this.#parts, name, spec, 'the address of another app');
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
     const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, succession?.from ?? name, spec, by));

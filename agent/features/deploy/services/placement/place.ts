@@ -2,7 +2,7 @@
  * Places each app: its replicas, the holder of its volumes, their standbys, and who continues it after a failure. Pure.
  * Every node evaluates it on its own copy of the store, so a takeover needs no scheduler (docs/internals/app-life.md).
  */
-import type { VolumeLayout, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
+import type { AddressGroup, VolumeLayout, VolumeState } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import { assert } from '#core/errors/assert.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
@@ -19,7 +19,7 @@ export interface Host {
   readonly isDraining: boolean;
 }
 
-export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'standbys' | 'canMove' | 'copies'> {
+export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'arrivedFrom' | 'standbys' | 'canMove' | 'copies' | 'isUpdating'> {
   readonly standbysWanted: number;
   /** The node to which the volumes move as soon as it can run the app. */
   readonly returnsTo?: string | undefined;
@@ -56,6 +56,12 @@ export interface App {
   /** The node whose project folders show the app's volumes. */
   readonly homeNode?: string | undefined;
   readonly wantsVolumes: boolean;
+  /** The floating address of an app that should run on one node. */
+  readonly address?: string | undefined;
+  /** The store's revision at which the app was created. */
+  readonly created?: number | undefined;
+  /** Set by `withGroups` if the app shares its address. */
+  readonly group?: AddressGroup;
   /** True for a global app, whose replicas never move. */
   readonly isGlobal?: boolean;
   /** The state of the app's volumes. Undefined until they exist. */
@@ -127,7 +133,8 @@ export function rank(hosts: readonly Host[], app: App, load: Load): readonly Hos
     2 * Number(sleeps || isEdge === true) +
     Number(app.wantsVolumes && !canReplicate);
   const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);
-  return hosts.toSorted((a, b) => drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b));
+  const inGroup = ({ id }: Host): number => app.group?.order.indexOf(id) ?? 0;
+  return hosts.toSorted((a, b) => inGroup(a) - inGroup(b) || drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b));
 }
 
 interface Failover {
@@ -194,6 +201,9 @@ function placeVolumes(
     standbys.every((node) => allowed.includes(node)),
     'only an allowed node gets a copy',
   );
+  const shared = able.find((node) => node === app.group?.node && node !== volumes.arrivedFrom);
+  if (shared !== undefined && idsOf(ranked).includes(holder) && (mustLeave || volumes.isUpdating !== true))
+    return { holder: shared, nextHolder: shared, standbys, successors };
   const home = able.find((node) => node === volumes.returnsTo && !crashedOn.includes(node));
   if (home !== undefined && !mustLeave && idsOf(ranked).includes(holder))
     return { holder: home, nextHolder: home, isReturn: true, standbys, successors };

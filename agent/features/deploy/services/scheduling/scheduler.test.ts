@@ -49,7 +49,7 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
       prohibitions: () => [],
       reports: () => async () => ({ refusal: null, replicas: [] }),
     },
-    layouts: { current: () => ({}), replicaOrderOf: () => ['a', 'b', 'c'] },
+    layouts: { current: () => ({}), replicaOrderOf: () => ['a', 'b', 'c'], groupOf: () => undefined },
     permissions: {
       addMissingMarks: vi.fn(),
       withdrawFallback: () => [],

@@ -154,9 +154,11 @@ export class Scheduler {
     const isWilling = (node: string): boolean =>
       hasReplica(node) || !responses.has(node) || responses.get(node)?.refusal === null;
     const order = layouts.replicaOrderOf(name);
+    const shared = layouts.groupOf(name)?.node;
     const nodesFor = (each: Assignment): readonly string[] => {
       const refusal = permissions.refusal(name, each.spec, each.author, Math.min(spec.replicas, each.spec.replicas));
-      return refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
+      const able = refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
+      return shared !== undefined && able.includes(shared) ? [shared] : able;
     };
     const fitting = new Map(Array.from(known, ([version, each]) => [version, nodesFor(each)]));
     const running = before.replicas.map((each) =>
@@ -326,6 +328,9 @@ export class Scheduler {
     if (systemClock.mono() - this.#cutOffAt < LIMITS.startupGraceMs) return 'away';
     const wanted = records.find(name).value.spec;
     if (wanted.failover === 'manual' && !isGlobal(wanted) && isSelected(node, wanted)) return 'away';
+    // The other apps of its address already run elsewhere, so clients would not reach it even if its node returned.
+    const isLeftBehind = this.#parts.layouts.groupOf(name)?.anchor !== undefined && !records.hasFolder(id, name);
+    if (isLeftBehind && node.liveness !== 'suspect') return 'lost';
     const seenAt = this.#seenAt.get(id);
     const unseenMs = this.#parts.records.hasFolder(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
     const graceMs = Math.max(

@@ -6,6 +6,7 @@ import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiContext, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { advise } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { unfitForGroup } from '#agent/features/deploy/volumes/public/address-group.ts';
 import { awaitHealth } from '../status/await-health.ts';
 import { needsCopy, spread } from '../placement/capacity.ts';
 import { type SpreadMove, spreadMove } from '../public/schemas.ts';
@@ -74,9 +75,12 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
   }));
 }
 
-/** Plans the move of one app to a node that the owner has chosen. Returns no move if it runs there. */
+/**
+ * Plans the move of one app to a node that the owner has chosen, together with the apps that share its address. Returns
+ * no move if it runs there.
+ */
 async function planChosenMove(
-  { platform, records, nodes }: Parts,
+  { platform, records, nodes, layouts }: Parts,
   name: string,
   reference: string,
 ): Promise<readonly Move[]> {
@@ -95,7 +99,13 @@ async function planChosenMove(
     throw refused(`${name} keeps data outside a volume on ${nodes.nameOf(replica.node)}`, 'Mount a volume there.');
   const why = await nodes.whyNone([to], name, spec, nodes.reports());
   if (why !== null) throw refused(`${name} cannot run on ${why}`, 'Remove the cause, or choose another node.');
-  return [{ name, fromId: replica.node, toId: to.aid, needsCopy: false }];
+  const group = layouts.groupOf(name);
+  if (group?.nodes.includes(to.aid) === false) throw unfitForGroup(to.name, group);
+  // The anchor moves first, because any other app would be moved back to it.
+  return [...new Set([group?.anchor ?? name, ...(group?.apps ?? [])])].flatMap((each) => {
+    const fromId = nodes.replicasOf(each)[0]?.node ?? to.aid;
+    return fromId === to.aid ? [] : [{ name: each, fromId, toId: to.aid, needsCopy: false }];
+  });
 }
 
 /** Carries out one planned move, and waits until the app is healthy. Safe to repeat. */

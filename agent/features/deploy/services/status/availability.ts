@@ -113,6 +113,10 @@ async function whyStopsWith(
   const forecast = new Forecast(parts);
   const obstacle = forecast.whyNoMove(app, platform.members.find(host), new Set());
   if (obstacle !== undefined) return obstacle.text;
+  const { address, order = [] } = parts.layouts.groupOf(service) ?? {};
+  const successor = nodes.find(order.find((node) => node !== host) ?? '');
+  if (successor !== undefined && nodes.obstacles(successor, service, spec).length > 0)
+    return `its address ${address ?? ''} would move to ${successor.name}, which cannot run it`;
   const fitting = platform.members
     .online()
     .filter((node) => node.aid !== host && isSelected(node, spec) && nodes.obstacles(node, service, spec).length === 0);

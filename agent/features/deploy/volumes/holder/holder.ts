@@ -83,10 +83,13 @@ export class Holder {
   #isSyncedSinceStop = false;
   #moveFailedAt = -Infinity;
   readonly #createdAt = sinceBoot();
+  readonly #predecessor: string | undefined;
 
   constructor(set: LocalSet) {
     this.#set = set;
     this.epoch = set.record.epoch;
+    // A move puts the former holder first among the standbys.
+    this.#predecessor = set.record.standbys[0];
     this.deviceTerms = new DeviceTerms(set);
     this.replicator = new Replicator(set, this.epoch, (node) => this.renewal.ask(node));
     this.renewal = new LeaseRenewal(set, this.replicator, (record) => this.#wanted(record));
@@ -107,6 +110,11 @@ export class Holder {
   /** Whether this agent has only just learned that this node holds the volumes in this epoch. */
   get isNew(): boolean {
     return sinceBoot() - this.#createdAt < LIMITS.returnDelayMs;
+  }
+
+  /** The node that held the volumes before, for as long as this holder is new. */
+  get arrivedFrom(): string | undefined {
+    return this.isNew ? this.#predecessor : undefined;
   }
 
   /** Whether this node has the newest data and a lease, so that its own programs may write to the volumes. */

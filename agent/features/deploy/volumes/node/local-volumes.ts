@@ -253,6 +253,7 @@ function stateOf(sides: Sides): VolumeState {
     kinds,
     canMove: canMove(record),
     formerHolder,
+    arrivedFrom: sides.holder?.arrivedFrom,
     copies,
     isChosen,
     isUpdating,

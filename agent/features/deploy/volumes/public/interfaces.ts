@@ -21,11 +21,28 @@ export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'stand
   readonly isUpdating?: boolean;
   /** The holder before the last takeover. Set only until that node's lease has ended. */
   readonly formerHolder?: string | undefined;
+  /** The holder before this one, which may be shutting down. Only a new holder has this information. */
+  readonly arrivedFrom?: string | undefined;
   /**
    * Whether each standby's copy is recent. Only the holder has this information, so the order of successors must not
    * depend on it.
    */
   readonly copies: Readonly<Record<string, 'recent' | 'old'>>;
+}
+
+/** The apps that share a floating address, and can run on one node. */
+export interface AddressGroup {
+  readonly address: string;
+  /** The node on which they should run. It is the first of `order`. */
+  readonly node: string;
+  /** The app on `node` that the others follow when it moves. Undefined until one of them is there. */
+  readonly anchor: string | undefined;
+  /** The names of the apps, also that of the anchor. */
+  readonly apps: readonly string[];
+  /** The nodes that can run all of them. */
+  readonly nodes: readonly string[];
+  /** All online nodes, the best for these apps first. */
+  readonly order: readonly string[];
 }
 
 /** Where a service's volumes should be. */
@@ -67,6 +84,7 @@ export interface VolumePlan {
    */
   readonly candidates: readonly string[];
   readonly awaitingDevice?: readonly string[];
+  readonly group?: AddressGroup | undefined;
   /** What a plan must say if it moves the service away from its holder. */
   readonly moveWarnings?: readonly string[];
   /** The device names that the service follows from node to node. */

@@ -63,6 +63,8 @@ export const VOLUME_LIMITS = {
   rejoinMs: 30 * SECOND,
   /** How long volumes stay on a new holder before they return to the node of their live folders, which may be shutting down. */
   returnDelayMs: 30 * SECOND,
+  /** How long a move waits for volumes that follow another app to the node of their shared address. */
+  followMsMax: 30 * MINUTE,
   /** The least time without a renewal after which a standby takes over, whatever its failure detector reports. */
   silenceMsMin: 5 * SECOND,
   /**

@@ -27,6 +27,7 @@ import { keepUndoPoint } from '../undo/undo-points.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from '../sets/views.ts';
 import { whyNotUntied } from '../sets/placement.ts';
 import { newHolderOf } from '../sets/node-set-holders.ts';
+import { unfitForGroup } from '../public/address-group.ts';
 import { isNodeSet } from '../public/node-sets.ts';
 import { lostChangesOf } from '../model/lost-changes.ts';
 import { ageOfCopy } from '../takeover/spare.ts';
@@ -81,12 +82,11 @@ export class Requests {
         );
       if (servicePlanOf(parts, service)?.awaitingDevice?.includes(to) === true)
         throw refused(`${name} lacks a device of ${service}`, `Plug it into ${name}; the app follows by itself.`);
+      const group = servicePlanOf(parts, service)?.group;
+      if (group?.nodes.includes(to) === false) throw unfitForGroup(name, group);
       if (dryRun) return { ...result, warnings };
-      await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
-      await Array.fromAsync(
-        this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }),
-      );
-      this.#record(`the volumes of ${service} were moved to ${name}`);
+      const anchor = group?.anchor ?? service;
+      await (anchor === service || !parts.plans.has(anchor) ? this.#handOver(service, record.holder, to) : this.#moveBehind(anchor, service, to));
       return result;
     }
     const askedAt = systemClock.now();
@@ -104,6 +104,27 @@ export class Requests {
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were failed over to ${name}`);
     return { ...result, lostSince };
+  }
+
+  async #handOver(service: string, holder: string, to: string): Promise<void> {
+    await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
+    await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }));
+    this.#record(`the volumes of ${service} were moved to ${nameOf(this.#parts, to)}`);
+  }
+
+  /** Moves the anchor of a service's group, and waits until the service has followed. Alone, it would be moved back. */
+  async #moveBehind(anchor: string, service: string, to: string): Promise<void> {
+    const { holder } = (await this.#current(anchor)).record;
+    if (holder !== to) await this.#handOver(anchor, holder, to);
+    const deadline = systemClock.mono() + LIMITS.followMsMax;
+    while ((await this.#current(service)).record.holder !== to) {
+      if (systemClock.mono() > deadline)
+        throw refused(
+          `${anchor} has moved to ${nameOf(this.#parts, to)}, but ${service} has not followed it yet`,
+          advise`It keeps trying. See ${serviceDetails(service)}.`,
+        );
+      await systemClock.sleep(LIMITS.roundMs, { signal: this.#signal });
+    }
   }
 
   async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {

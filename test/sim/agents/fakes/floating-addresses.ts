@@ -1,0 +1,45 @@
+/** Stands for the root scripts that check and hold a floating address. */
+import { uptime } from 'node:os';
+import { PassThrough } from 'node:stream';
+import { Network, type NetworkHost } from '../os/network.ts';
+import { currentProcess } from '../os/processes.ts';
+import { now } from '../os/time.ts';
+
+const TAKEN = 3;
+
+export const isAddressScript = ({ name }): boolean => /^(?:floating address|check of) [\d.]+$/.test(name ?? '');
+
+export function runAddressScript({ name, command }) {
+  const address: string = command.at(-2);
+  const agent = currentProcess();
+  const host = agent.host as NetworkHost;
+  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const { promise: exited, resolve } = Promise.withResolvers<number>();
+  const exit = (code: number): void => {
+    stdout.end();
+    stderr.end();
+    resolve(code);
+  };
+  const script = { stdin, stdout, stderr, exited, describeExit: () => 'ended' };
+  const { leases } = Network.current;
+  const other = Network.current.holdersOf(address).find((each) => Network.current.isUncut(host, each));
+  if (other !== undefined) stderr.write(`${address} is taken by the device ${other.name}`);
+  if (other !== undefined || name.startsWith('check')) {
+    exit(other === undefined ? 0 : TAKEN);
+    return script;
+  }
+  const lease = { address, host, until: 0 };
+  const release = (): void => void leases.delete(lease);
+  leases.add(lease);
+  agent.resources.add(release);
+  stdin.on('data', (lines) => {
+    if (lease.until === 0) stdout.write('held\n');
+    lease.until = now() + Number(String(lines).trim().split('\n').at(-1)) * 10 - uptime() * 1_000;
+  });
+  stdin.on('end', () => {
+    agent.resources.delete(release);
+    release();
+    exit(0);
+  });
+  return script;
+}
