@@ -13,7 +13,9 @@ export function runAddressScript({ name, command }) {
   const address: string = command.at(-2);
   const agent = currentProcess();
   const host = agent.host as NetworkHost;
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const { promise: exited, resolve } = Promise.withResolvers<number>();
   const exit = (code: number): void => {
     stdout.end();

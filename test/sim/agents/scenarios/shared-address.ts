@@ -143,13 +143,18 @@ export const scenarios: Record<string, Scenario> = {
 
   async 'a member cannot move a protected app by way of an app with the same address'(world) {
     await Owner.setUp(world, 3, 0);
-    await world.must(`service run open --port 8000 --env PORT=8000 --volume data --address ${ADDRESS} -- serve`);
-    await up(world, 'mqtt', { publish: SHARED });
-    await up(world, 'proxy');
     const member = world.machines[1];
+    const spec = { command: ['serve'], port: 8000, env: { PORT: '8000' }, volumes: { data: {} } };
+    const shared = { ...spec, publish: { address: ADDRESS } };
+    await member.apiWithoutKey('services.apply', { name: 'open', spec: shared });
+    await sleep(5_000);
+    await up(world, 'mqtt');
+    await sleep(5_000);
     const to = world.members.find((each) => each !== hostOf(world, 'mqtt')).name;
     const move = member.apiWithoutKey('volumes.move', { volume: 'open', to, dryRun: true });
-    await assert.rejects(move, /(?:mqtt|proxy) is protected/);
+    await assert.rejects(move, /mqtt is protected/);
+    const tie = member.apiWithoutKey('services.apply', { name: 'open', spec: { ...shared, on: [to] } });
+    await assert.rejects(tie, /mqtt is protected/);
   },
 
   async "the owner's proxy raises no warning, and keeps its address on a node that is no proxy"(world) {
