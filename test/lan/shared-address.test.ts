@@ -97,7 +97,8 @@ const lan = useLan(
     await on('a', 'robonet node verify b; robonet node verify c');
     for (const archive of [nginx, mosquitto, dnsmasq]) await on('a', 'robonet image push -', readFileSync(archive));
     await on('a', 'robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'wiki' }));
-    for (const [path, text] of Object.entries(FILES)) await on('a', `install -D -m 644 /dev/null ${path}; cat >${path}`, text);
+    for (const [path, text] of Object.entries(FILES))
+      await on('a', `install -D -m 644 /dev/null ${path}; cat >${path}`, text);
     for (const app of ['wiki', ...SHARERS]) await on('a', `robonet app up ${app} --yes`);
     clients = new ReconnectingClients(lan.host('client'), ADDRESS);
   },
@@ -142,7 +143,10 @@ async function expectSecrecy() {
   const other = online().find((each) => each !== node);
   if ((await nodeOf('wiki')) === node) await on('a', `robonet app move wiki ${other} --yes`);
   const capture = await Capture.start(lan.host(node), 'ip or ip6');
-  await soon('the proxy reaches the wiki', async () => (await on('client', `curl -fsS -m 5 http://${ADDRESS}/wiki`)) === 'wiki');
+  await soon(
+    'the proxy reaches the wiki',
+    async () => (await on('client', `curl -fsS -m 5 http://${ADDRESS}/wiki`)) === 'wiki',
+  );
   // The sensor's next message, and not the retained one.
   const subscribe = 'robonet app exec mqtt -- mosquitto_sub -t attic -R -C 1 -W 20 </dev/null';
   await soon('the sensor reaches the broker', async () => (await on(node, subscribe)) === SECRETS.mqtt);

@@ -55,7 +55,9 @@ export class ReconnectingClients {
   /** Whether the last three attempts of each client, other than those of the last second, were served. */
   areServed(): boolean {
     return KINDS.every((kind) => {
-      const last = this.#attempts().filter((each) => each.kind === kind && each.at < Date.now() - 1_000).slice(-3);
+      const last = this.#attempts()
+        .filter((each) => each.kind === kind && each.at < Date.now() - 1_000)
+        .slice(-3);
       return last.length === 3 && last.every(({ result }) => result === 'served');
     });
   }
@@ -68,7 +70,10 @@ export class ReconnectingClients {
     const outages = KINDS.map((kind) => {
       const served = attempts().filter((each) => each.kind === kind && each.result === 'served');
       const times = served.map(({ endedAt = 0 }) => endedAt).sort((a, b) => a - b);
-      const gaps = times.slice(1).map((each, index) => each - times[index]!).filter((ms) => ms > 1_900);
+      const gaps = times
+        .slice(1)
+        .map((each, index) => each - times[index]!)
+        .filter((ms) => ms > 1_900);
       return `${kind} ${gaps.map((ms) => `${(ms / 1_000).toFixed(1)} s`).join(' + ') || 'none'}`;
     });
     return { outages: outages.join(', '), hung: attempts().filter(({ result }) => result === 'hung') };
@@ -81,7 +86,11 @@ export class ReconnectingClients {
 
   /** The latest state of each attempt, the oldest attempt first. */
   #attempts(): Attempt[] {
-    const lines: Attempt[] = this.#command.stdout().split('\n').slice(0, -1).map((line) => JSON.parse(line));
+    const lines: Attempt[] = this.#command
+      .stdout()
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
     return [...new Map(lines.map((each) => [`${each.kind} ${each.at}`, each])).values()];
   }
 }

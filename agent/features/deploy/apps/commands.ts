@@ -385,7 +385,13 @@ const verbs: readonly VerbSpec[] = [
     summary: "show an app's addresses, or give it a floating address or another name",
     description:
       'A floating address follows the app from node to node. Apps with the same address run on one node, and only an app that must move there restarts. `robonet app up` keeps what you set here.',
-    arguments: [app, { form: '[ip]', text: "a free IPv4 address of your LAN, outside your router's DHCP range, or that of another app" }],
+    arguments: [
+      app,
+      {
+        form: '[ip]',
+        text: "a free IPv4 address of your LAN, outside your router's DHCP range, or that of another app",
+      },
+    ],
     options: [
       { flags: '--remove', text: 'remove its floating address' },
       { flags: '--name <name>', text: 'answer at NAME.local instead of its own name' },

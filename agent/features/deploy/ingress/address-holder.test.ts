@@ -12,12 +12,57 @@ function wanting(apps, holder, draining?) {
 }
 
 test('an address goes to the node on which most of its apps are healthy', () => {
-  expect(wanting([['a', 'healthy'], ['b', 'healthy'], ['b', 'healthy']], 'a')).toBe('b');
-  expect(wanting([['a', 'failing'], ['c', 'healthy']], 'a')).toBe('c');
+  expect(
+    wanting(
+      [
+        ['a', 'healthy'],
+        ['b', 'healthy'],
+        ['b', 'healthy'],
+      ],
+      'a',
+    ),
+  ).toBe('b');
+  expect(
+    wanting(
+      [
+        ['a', 'failing'],
+        ['c', 'healthy'],
+      ],
+      'a',
+    ),
+  ).toBe('c');
 });
 
 test('a holder keeps an address while its apps restart, and gives it up with its last app when it drains', () => {
-  expect(wanting([['a', 'pending'], ['a', 'pending'], ['b', 'healthy']], 'a')).toContain('a');
-  expect(wanting([['a', 'healthy'], ['a', 'healthy'], ['b', 'healthy']], 'a', 'a')).toBe('a');
-  expect(wanting([['a', 'healthy'], ['b', 'healthy']], 'a', 'a')).toBe('b');
+  expect(
+    wanting(
+      [
+        ['a', 'pending'],
+        ['a', 'pending'],
+        ['b', 'healthy'],
+      ],
+      'a',
+    ),
+  ).toContain('a');
+  expect(
+    wanting(
+      [
+        ['a', 'healthy'],
+        ['a', 'healthy'],
+        ['b', 'healthy'],
+      ],
+      'a',
+      'a',
+    ),
+  ).toBe('a');
+  expect(
+    wanting(
+      [
+        ['a', 'healthy'],
+        ['b', 'healthy'],
+      ],
+      'a',
+      'a',
+    ),
+  ).toBe('b');
 });

@@ -9,7 +9,11 @@ export function byAddress(publications: readonly Publication[]): ReadonlyMap<str
   return groups;
 }
 
-const countOn = (sharers: readonly Publication[], node: string | undefined, states: readonly Backend['state'][]): number =>
+const countOn = (
+  sharers: readonly Publication[],
+  node: string | undefined,
+  states: readonly Backend['state'][],
+): number =>
   sharers.filter(({ backends }) => backends.some((each) => each.node === node && states.includes(each.state))).length;
 
 /**

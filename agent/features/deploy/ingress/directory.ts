@@ -54,11 +54,14 @@ type ProxyRecord = z.infer<typeof proxyRecord>;
 const holderRecord = proxyRecord.pick({ obstacles: true });
 type HolderRecord = z.infer<typeof holderRecord>;
 
-export const describeOccupant = (service: string, port: number): string => `service ${service} uses port ${String(port)}`;
+export const describeOccupant = (service: string, port: number): string =>
+  `service ${service} uses port ${String(port)}`;
 
 /** Whether a proxy cannot serve a name only because the owner has given its port 80 or 443 to a service. */
 export function yieldsWebPort({ obstacles, webServices = [] }: ProxyRecord, name: string): boolean {
-  const texts = webServices.flatMap((service) => [HTTP_PORT, HTTPS_PORT].map((port) => describeOccupant(service, port)));
+  const texts = webServices.flatMap((service) =>
+    [HTTP_PORT, HTTPS_PORT].map((port) => describeOccupant(service, port)),
+  );
   return texts.includes(obstacles[name] ?? '');
 }
 
@@ -240,7 +243,9 @@ export class Directory {
     const others = this.#platform.members.online().flatMap((member) => {
       const record = member.self ? this.ownAsHolder : this.holders.local.list(`${member.aid}/holder`).entries[0]?.value;
       if (record === undefined || hasFailedFeature(member, 'ingress')) return [];
-      return [{ ...record, addresses: [], keys: [], node: member.aid, isDraining: member.capabilities?.drain !== undefined }];
+      return [
+        { ...record, addresses: [], keys: [], node: member.aid, isDraining: member.capabilities?.drain !== undefined },
+      ];
     });
     return [...this.online(), ...others];
   }
@@ -249,7 +254,9 @@ export class Directory {
   candidatesFor(address: string, sharers: readonly Publication[]): readonly Candidate[] {
     const needsNode = (node: string): boolean => sharers.some((each) => hasNodePortsOn(each, node));
     const proxies = this.online().map(({ node }) => node);
-    const nodes = this.possibleHolders().filter(({ node }) => this.isOnline(node) && (proxies.includes(node) || needsNode(node)));
+    const nodes = this.possibleHolders().filter(
+      ({ node }) => this.isOnline(node) && (proxies.includes(node) || needsNode(node)),
+    );
     return [...new Set(sharers.flatMap((each) => this.candidates(each, address, nodes)))];
   }
 

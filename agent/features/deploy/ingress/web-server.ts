@@ -77,9 +77,11 @@ export class WebServer {
   set(pools: readonly Pool[], self: string): void {
     this.#sites = new Map();
     // If two names have the same host, the earlier name wins.
-    for (const pool of pools.toReversed()) for (const host of hostsOf(pool.publication)) this.#sites.set(host, { pool });
+    for (const pool of pools.toReversed())
+      for (const host of hostsOf(pool.publication)) this.#sites.set(host, { pool });
     // A shared address leads to the service that publishes port 80, or else to one with a web page.
-    const claimOf = (pool: Pool): number => 2 * Number(siteOn(pool, HTTP_PORT) !== undefined) + Number(pool.publication.hasHttp);
+    const claimOf = (pool: Pool): number =>
+      2 * Number(siteOn(pool, HTTP_PORT) !== undefined) + Number(pool.publication.hasHttp);
     for (const pool of pools.toSorted((a, b) => claimOf(b) - claimOf(a)).toReversed())
       if (pool.publication.address !== undefined) this.#sites.set(pool.publication.address, { pool });
     const runsHere = ({ publication }: Pool): number => Number(publication.backends.some(({ node }) => node === self));
@@ -187,7 +189,8 @@ export class WebServer {
    */
   #awaitsApp(host: string, socket: Socket): boolean {
     const pool = this.#sites.get(host)?.pool;
-    if (pool === undefined) return this.#sites.has(ownAddressOf(socket)) && this.#defaultFor(host, HTTP_PORT) === undefined;
+    if (pool === undefined)
+      return this.#sites.has(ownAddressOf(socket)) && this.#defaultFor(host, HTTP_PORT) === undefined;
     return host === pool.publication.address && !pool.publication.hasHttp && siteOn(pool, HTTP_PORT) === undefined;
   }
 

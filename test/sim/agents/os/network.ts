@@ -72,7 +72,9 @@ export class Network {
   }
 
   holdersOf(floating: string): NetworkHost[] {
-    return [...this.leases].flatMap(({ address, host, until }) => (address === floating && until > now() ? [host] : []));
+    return [...this.leases].flatMap(({ address, host, until }) =>
+      address === floating && until > now() ? [host] : [],
+    );
   }
 
   freePort(): number {

@@ -53,7 +53,10 @@ async function expectNoMoves(world: World, forMs: number): Promise<void> {
   const programs = () => SHARERS.flatMap((app) => hostOf(world, app).programs(app));
   const before = programs();
   await sleep(forMs);
-  assert(programs().every((each, index) => each === before[index]), 'an app has restarted');
+  assert(
+    programs().every((each, index) => each === before[index]),
+    'an app has restarted',
+  );
   assert(await allAnswer(SHARERS));
 }
 
@@ -107,7 +110,8 @@ export const scenarios: Record<string, Scenario> = {
     const host = await together(world, 20_000, ['mqtt', 'dns']);
     const other = world.members.find((each) => each !== host);
     await assert.rejects(up(world, 'rival'), /both use port 1883/);
-    await assert.rejects(up(world, 'wiki', { publish: SHARED, mode: 'global' }), /wiki runs on several nodes/);
+    const replicated = `service run web --replicas 2 --port 8000 --address ${ADDRESS} -- serve`;
+    await assert.rejects(world.must(replicated), /web runs on several nodes/);
     await up(world, 'proxy', { publish: SHARED, on: host.name });
     await assert.rejects(up(world, 'wiki', { publish: SHARED, on: other.name }), /tied to different nodes/);
     await assert.rejects(world.must(`app move dns ${other.name}`), /not all of them can move/);

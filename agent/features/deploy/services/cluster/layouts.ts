@@ -57,7 +57,8 @@ type Wanted = Pick<
  * name has, so that they are placed separately from a service of the same name without volumes.
  */
 const appNameOf = (name: string, { use }: Wanted): string => (use === 'removed' ? `${name}/` : name);
-const groupIn = ({ apps }: Cluster, name: string): AddressGroup | undefined => apps.find((app) => app.name === name)?.group;
+const groupIn = ({ apps }: Cluster, name: string): AddressGroup | undefined =>
+  apps.find((app) => app.name === name)?.group;
 const idsOf = (members: readonly NodeView[]): string[] => members.map(({ aid }) => aid);
 
 export class Layouts {
@@ -131,7 +132,13 @@ export class Layouts {
     const { volumes, created = Infinity } = apps.find((each) => each.name === name) ?? {};
     const planned = this.#appOf(name, spec);
     const node = homeNode ?? volumes?.holder;
-    const app = { ...planned, created, volumes, homeNode: homeNode ?? planned.homeNode, runsOn: node === undefined ? planned.runsOn : [node] };
+    const app = {
+      ...planned,
+      created,
+      volumes,
+      homeNode: homeNode ?? planned.homeNode,
+      runsOn: node === undefined ? planned.runsOn : [node],
+    };
     const others = apps.filter((each) => each.name !== name).map(({ group: _present, ...each }) => each);
     return withGroups({ hosts, apps: [...others, app] });
   }
@@ -185,7 +192,10 @@ export class Layouts {
       plans.set(name, {
         ...want,
         group: groups.get(appNameOf(name, want)),
-        moveWarnings: want.use === 'running' ? [...this.#moveWarningsOf(name, states.get(name)), ...groupMoveWarnings(name, groups.get(name))] : [],
+        moveWarnings:
+          want.use === 'running'
+            ? [...this.#moveWarningsOf(name, states.get(name)), ...groupMoveWarnings(name, groups.get(name))]
+            : [],
         epoch: states.get(name)?.epoch,
         homeNode: this.#records.deploymentsOf(name).homeNode,
         layout: layouts.get(appNameOf(name, want))?.volumes,

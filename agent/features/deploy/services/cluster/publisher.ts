@@ -163,7 +163,8 @@ export class Publisher {
       const taken = theirs && endpointsOf(other, theirs).find((each) => wanted.includes(each));
       if (taken !== undefined) add(`${other} is protected`, `use its ${taken}`);
     }
-    const choosesOtherNodes = before !== undefined && (before.needs !== spec.needs || before.on.join() !== spec.on.join());
+    const choosesOtherNodes =
+      before !== undefined && (before.needs !== spec.needs || before.on.join() !== spec.on.join());
     for (const other of choosesOtherNodes ? sharersOf(this.#records, name, spec) : [])
       if (this.#isProtected(other.name)) add(`${other.name} is protected`, 'choose the nodes of its address');
     return touches;

@@ -37,7 +37,10 @@ export function requireShareable(own: Sharer, others: readonly Sharer[]): void {
       throw refused(`${cannot}, because ${spread.name} runs on several nodes`, 'Give it an address of its own.');
     const port = portsOf(spec).find((each) => portsOf(other.spec).includes(each));
     if (port !== undefined)
-      throw refused(`${cannot}, because both use port ${port}`, 'Change that port in one of them, or choose another address.');
+      throw refused(
+        `${cannot}, because both use port ${port}`,
+        'Change that port in one of them, or choose another address.',
+      );
   }
   const [first, ...rest] = [own, ...others].filter((each) => each.spec.on.length > 0);
   if (first === undefined || first.spec.on.some((node) => rest.every((each) => each.spec.on.includes(node)))) return;

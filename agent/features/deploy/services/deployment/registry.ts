@@ -183,7 +183,11 @@ export class Registry {
     // A renamed app keeps ports and a node that the checks would find taken by itself.
     if (succession === undefined) await this.#parts.publisher.check(name, spec, isMovingIn);
     await requireReadable(this.#parts, name, spec);
-    if (succession === undefined && before?.publish?.address !== spec.publish?.address && sharersOf(this.#parts.records, name, spec).length > 0)
+    if (
+      succession === undefined &&
+      before?.publish?.address !== spec.publish?.address &&
+      sharersOf(this.#parts.records, name, spec).length > 0
+    )
       await requireReadable(this.#parts, name, spec, 'the address of another app');
     // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);

@@ -19,9 +19,13 @@ export function sharedAddressEffects(draft: Draft, spec: ServiceSpec): readonly 
   const isNew = current?.publish?.address !== address || hasVolumes(current) !== hasVolumes(spec);
   const hasOtherNodes = parts.platform.members.list().length > 1;
   const texts = [
-    ...(isNew ? [`${name} shares ${address} with ${listOf(others.map((each) => each.name))}, so they run on one node.`] : []),
+    ...(isNew
+      ? [`${name} shares ${address} with ${listOf(others.map((each) => each.name))}, so they run on one node.`]
+      : []),
     ...apps.flatMap((app) => describeMove(draft, app, address)),
-    ...((isNew || hasNewTerms) && hasOtherNodes ? sharers.flatMap((each) => describeWait(draft, each, sharers, apps)) : []),
+    ...((isNew || hasNewTerms) && hasOtherNodes
+      ? sharers.flatMap((each) => describeWait(draft, each, sharers, apps))
+      : []),
   ];
   return texts.map((text) => ({ kind: 'address', level: 'notice', subject: name, text }));
 }
@@ -46,7 +50,9 @@ function describeWait(draft: Draft, sharer: Sharer, all: readonly Sharer[], apps
   const app = apps.find((each) => each.name === name);
   const why = whyItStays(draft, spec, app);
   if (why !== undefined)
-    return [`If their node fails, ${name} waits for it, because ${why}. That does not keep ${others} from failing over with the address.`];
+    return [
+      `If their node fails, ${name} waits for it, because ${why}. That does not keep ${others} from failing over with the address.`,
+    ];
   if (!hasVolumes(spec) || spec.failover === 'always') return [];
   return [
     `If their node fails, ${name} waits for it unless another node has everything that it has saved. That does not keep ${others} from failing over with the address. If uptime matters more, set \`failover: always\` for ${name}.`,
@@ -55,7 +61,8 @@ function describeWait(draft: Draft, sharer: Sharer, all: readonly Sharer[], apps
 
 function whyItStays({ parts: { nodes } }: Draft, spec: ServiceSpec, app: App | undefined): string | undefined {
   const [device] = followedDevicesOf(spec);
-  const isLocal = app?.volumes?.canMove === false || Object.values(spec.volumes ?? {}).some(({ copies }) => copies === 1);
+  const isLocal =
+    app?.volumes?.canMove === false || Object.values(spec.volumes ?? {}).some(({ copies }) => copies === 1);
   if (spec.on.length === 1) return `it is tied to ${nodes.nameOf(spec.on[0] ?? '')}`;
   if (spec.failover === 'manual') return 'its failover is manual';
   if (device !== undefined) return `it needs the device ${device}`;

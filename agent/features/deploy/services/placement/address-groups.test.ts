@@ -19,14 +19,21 @@ const stateful = (name, holder, volumes = {}, more = {}) => {
   const all = ['a', 'b', 'c'];
   const standbys = all.filter((node) => node !== holder);
   const state = { holder, standbys, standbysWanted: 2, canMove: true, copies: {}, unfitMs: {} };
-  return plain(name, holder, { wantsVolumes: true, volumes: { ...state, allowed: all, receivers: all, ...volumes }, ...more });
+  return plain(name, holder, {
+    wantsVolumes: true,
+    volumes: { ...state, allowed: all, receivers: all, ...volumes },
+    ...more,
+  });
 };
 const layoutsOf = (apps, online = 'abc') => {
   const able = apps.map((app) => ({ ...app, candidates: app.candidates.filter((node) => online.includes(node)) }));
   return [...place(withGroups({ hosts: hostsOf(online), apps: able })).values()];
 };
 /** The node to which each app goes now. */
-const nodesOf = (apps) => layoutsOf(apps).map(({ volumes, replicas }) => volumes?.holder ?? replicas[0]).join('');
+const nodesOf = (apps) =>
+  layoutsOf(apps)
+    .map(({ volumes, replicas }) => volumes?.holder ?? replicas[0])
+    .join('');
 
 test.each([
   ['a new app starts beside the others', [plain('x', 'b'), plain('y', '')], 'bb'],
@@ -37,16 +44,31 @@ test.each([
   ['data outside a volume is not left behind', [stateful('x', 'a'), plain('y', 'c', { dataOn: ['c'] })], 'cc'],
   ['a local volume is not left behind', [stateful('x', 'a'), stateful('y', 'c', { canMove: false })], 'cc'],
   ['an update on trial is not interrupted', [stateful('x', 'a'), stateful('y', 'c', { isUpdating: true })], 'ac'],
-  ['volumes do not return at once to a node that has passed them on', [stateful('x', 'a'), stateful('y', 'b', { arrivedFrom: 'a' })], 'ab'],
+  [
+    'volumes do not return at once to a node that has passed them on',
+    [stateful('x', 'a'), stateful('y', 'b', { arrivedFrom: 'a' })],
+    'ab',
+  ],
   ['an app that crashes stays with the others', [stateful('x', 'a', {}, { crashedOn: ['a'] }), plain('y', 'a')], 'aa'],
-  ['no app returns to a node that cannot run the others', [stateful('x', 'a', { returnsTo: 'b' }), plain('y', 'a', { candidates: ['a'] })], 'aa'],
-  ['apps with different addresses stay apart', [stateful('x', 'a'), stateful('y', 'b', {}, { address: '10.0.0.51' })], 'ab'],
+  [
+    'no app returns to a node that cannot run the others',
+    [stateful('x', 'a', { returnsTo: 'b' }), plain('y', 'a', { candidates: ['a'] })],
+    'aa',
+  ],
+  [
+    'apps with different addresses stay apart',
+    [stateful('x', 'a'), stateful('y', 'b', {}, { address: '10.0.0.51' })],
+    'ab',
+  ],
 ])('%s', (_title, apps, expected) => {
   expect(nodesOf(apps)).toBe(expected);
 });
 
 test('the apps of a failed node prefer one successor, which has the most copies', () => {
-  const successorsOf = (apps) => layoutsOf(apps, 'bc').map(({ volumes, replicas }) => (volumes?.successors ?? replicas)[0]).join('');
+  const successorsOf = (apps) =>
+    layoutsOf(apps, 'bc')
+      .map(({ volumes, replicas }) => (volumes?.successors ?? replicas)[0])
+      .join('');
   expect(successorsOf([stateful('x', 'a'), stateful('y', 'a'), plain('z', 'a')])).toBe('bbb');
   expect(successorsOf([stateful('x', 'a'), stateful('y', 'a', { standbys: ['c'] }), plain('z', 'a')])).toBe('ccc');
   expect(successorsOf([stateful('x', 'a'), plain('z', 'c')])).toBe('cc');

@@ -48,7 +48,12 @@ function groupOf(cluster: Cluster, address: string, apps: readonly App[]): reado
     const { name, volumes } = app;
     const mayReturn = name === group.anchor && group.nodes.includes(volumes?.returnsTo ?? '');
     // An app that crashes does not try other nodes, which would interrupt the others or lose it the address.
-    return { ...app, group, crashedOn: [], volumes: volumes && (mayReturn ? volumes : { ...volumes, returnsTo: undefined }) };
+    return {
+      ...app,
+      group,
+      crashedOn: [],
+      volumes: volumes && (mayReturn ? volumes : { ...volumes, returnsTo: undefined }),
+    };
   });
 }
 
@@ -57,12 +62,16 @@ const nodeOf = ({ runsOn, homeNode }: App): string | undefined => runsOn[0] ?? h
 
 /** Sorts first the apps whose move costs most: those with live folders, then those with volumes, then the oldest. */
 function comparePrecedence(a: App, b: App): number {
-  const weightOf = ({ homeNode, wantsVolumes }: App): number => 2 * Number(homeNode !== undefined) + Number(wantsVolumes);
+  const weightOf = ({ homeNode, wantsVolumes }: App): number =>
+    2 * Number(homeNode !== undefined) + Number(wantsVolumes);
   return weightOf(b) - weightOf(a) || (a.created ?? 0) - (b.created ?? 0) || (a.name < b.name ? -1 : 1);
 }
 
 /** Returns the nodes on which an app could run with all its data. */
-function possibleNodesOf({ candidates, runsOn, dataOn, wantsVolumes, volumes }: App, hosts: readonly Host[]): readonly string[] {
+function possibleNodesOf(
+  { candidates, runsOn, dataOn, wantsVolumes, volumes }: App,
+  hosts: readonly Host[],
+): readonly string[] {
   const present = candidates.filter((node) => runsOn.includes(node));
   if (volumes?.canMove === false || present.some((node) => dataOn.includes(node))) return present;
   const canHaveVolumes = (node: string): boolean => hosts.some(({ id, canReplicate }) => id === node && canReplicate);

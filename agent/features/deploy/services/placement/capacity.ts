@@ -101,7 +101,9 @@ export const needsCopy = ({ app, to }: Move): boolean => app.volumes?.standbys.i
 function isPossible({ app, from, to }: Move): boolean {
   const isFree = app.candidates.includes(to.id) && !app.runsOn.includes(to.id) && !to.sleeps;
   const volumesFollow = !app.wantsVolumes || (app.volumes?.canMove === true && to.canReplicate);
-  return isFree && volumesFollow && app.group === undefined && !app.dataOn.includes(from.id) && app.homeNode !== from.id;
+  return (
+    isFree && volumesFollow && app.group === undefined && !app.dataOn.includes(from.id) && app.homeNode !== from.id
+  );
 }
 
 function after({ hosts, apps }: Cluster, { app: moved, from, to }: Move): Cluster {

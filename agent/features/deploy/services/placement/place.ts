@@ -19,7 +19,10 @@ export interface Host {
   readonly isDraining: boolean;
 }
 
-export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'arrivedFrom' | 'standbys' | 'canMove' | 'copies' | 'isUpdating'> {
+export interface AppVolumes extends Pick<
+  VolumeState,
+  'holder' | 'formerHolder' | 'arrivedFrom' | 'standbys' | 'canMove' | 'copies' | 'isUpdating'
+> {
   readonly standbysWanted: number;
   /** The node to which the volumes move as soon as it can run the app. */
   readonly returnsTo?: string | undefined;
@@ -134,7 +137,9 @@ export function rank(hosts: readonly Host[], app: App, load: Load): readonly Hos
     Number(app.wantsVolumes && !canReplicate);
   const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);
   const inGroup = ({ id }: Host): number => app.group?.order.indexOf(id) ?? 0;
-  return hosts.toSorted((a, b) => inGroup(a) - inGroup(b) || drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b));
+  return hosts.toSorted(
+    (a, b) => inGroup(a) - inGroup(b) || drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b),
+  );
 }
 
 interface Failover {

@@ -7,7 +7,9 @@ import type { AddressGroup } from './interfaces.ts';
 export function groupMoveWarnings(name: string, group: AddressGroup | undefined): string[] {
   const others = group?.apps.filter((each) => each !== name) ?? [];
   if (group === undefined || others.length === 0) return [];
-  return [`This also moves and restarts ${listOf(others, Infinity)}, because ${name} shares ${group.address} with ${others.length > 1 ? 'them' : 'it'}.`];
+  return [
+    `This also moves and restarts ${listOf(others, Infinity)}, because ${name} shares ${group.address} with ${others.length > 1 ? 'them' : 'it'}.`,
+  ];
 }
 
 export const unfitForGroup = (node: string, { address, apps }: AddressGroup): Fault =>

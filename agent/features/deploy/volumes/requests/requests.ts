@@ -86,7 +86,9 @@ export class Requests {
       if (group?.nodes.includes(to) === false) throw unfitForGroup(name, group);
       if (dryRun) return { ...result, warnings };
       const anchor = group?.anchor ?? service;
-      await (anchor === service || !parts.plans.has(anchor) ? this.#handOver(service, record.holder, to) : this.#moveBehind(anchor, service, to));
+      await (anchor === service || !parts.plans.has(anchor)
+        ? this.#handOver(service, record.holder, to)
+        : this.#moveBehind(anchor, service, to));
       return result;
     }
     const askedAt = systemClock.now();
@@ -108,7 +110,9 @@ export class Requests {
 
   async #handOver(service: string, holder: string, to: string): Promise<void> {
     await keepUndoPoint(this.#parts, service, this.#principal, 'holder');
-    await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }));
+    await Array.fromAsync(
+      this.#peers.streams.open(holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }),
+    );
     this.#record(`the volumes of ${service} were moved to ${nameOf(this.#parts, to)}`);
   }
 
