@@ -114,6 +114,7 @@ const ROUTES = {
     ['volumes.read-file', { volume, path: 'a' }, 'refused'],
     ['volumes.read-files', { volume, names: ['a'] }, 'refused'],
     ['volumes.delete-copied', { volume, path: 'a', sha256: '0'.repeat(64) }, 'refused'],
+    ['volumes.write-file', { volume, path: 'a', bytes: 0 }, 'refused'],
     ['volumes.checkpoint', { volume }, 'refused'],
     ['volumes.import', { volume }, 'refused'],
     ['volumes.import-all', { service: name, volumes: [{ name: 'data' }] }, 'refused'],

@@ -120,7 +120,7 @@ async function plantSecrets(scene: Scene): Promise<void> {
     void scene.secrets.set(name, { text, standing, isKey });
   plant('the password of vault', PASSWORD, 'admin');
   plant('the data of vault', 'planted-in-vault-', 'admin', false);
-  plant('the data of notes', 'planted-in-notes-', 'member', false);
+  plant('the data of notes', 'planted-in-notes-', 'manager', false);
   await scene.run('secrets.set', await sealed(scene, 'token', 'planted-secret'));
   plant('the secret token', 'planted-secret', 'admin');
   await scene.run('objects.put', { name: 'letter' }, ['planted-in-letter']);

@@ -1,4 +1,5 @@
 /** The inputs of the changes that the example of their method does not fit. `test/effects/example.ts` lists the options. */
+import { hash } from 'node:crypto';
 import { example, type Examples } from '../effects/example.ts';
 import { deadHolder } from '../effects/set-up.ts';
 import { methods } from '../effects/methods.ts';
@@ -52,6 +53,11 @@ export const EXAMPLES: Examples = {
   // The role needs the SSH library, which does not run in the simulator.
   'onboarding.set-up': example({ node: 'nobody' }, { fails: /no node is called/ }),
   'onboarding.install': example({ mac: '3c:d9:2b:00:00:01' }, { fails: /no PC with the MAC address/ }),
+  'volumes.edit-file': async (scene) => {
+    const file = { volume: 'notes/data', path: scene.fresh('settings') };
+    await scene.run('volumes.write-file', { ...file, bytes: 5 }, [Buffer.from('first')]);
+    return { ...file, text: 'second', ifSha256: hash('sha256', 'first') };
+  },
   'objects.prune': { kinds: ['purged'] },
   'objects.prune-unreferenced': {},
   'objects.restore-as-of': async (scene) => {

@@ -57,8 +57,8 @@ export interface Field {
   readonly name: string;
   readonly label: string;
   readonly optional?: boolean;
-  /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. A `clock` sends the browser's time, in milliseconds since 1970. */
-  readonly kind?: 'code' | 'secret' | 'file' | 'download' | 'clock';
+  /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. A `clock` sends the browser's time, in milliseconds since 1970. A `hidden` field sends its `value` back. */
+  readonly kind?: 'code' | 'secret' | 'file' | 'download' | 'clock' | 'hidden';
   /** The values to choose from. The first is preselected unless there is a `value`. */
   readonly choices?: readonly { readonly value: string; readonly label: string }[];
   /** Shown only while the value of the dialog's first field begins with this. */
@@ -323,6 +323,11 @@ export interface Notices<Button = Action> {
   readonly notices: readonly Notice<Button>[];
 }
 
+export interface VolumeFolder {
+  readonly volume: string;
+  readonly prefix: string;
+}
+
 /** The buttons and links of a whole page. */
 export interface Toolbar<Button = Action> {
   readonly kind: 'toolbar';
@@ -330,6 +335,8 @@ export interface Toolbar<Button = Action> {
   readonly links?: readonly LabelledLink[];
   /** Offers to upload files under this prefix of the store. */
   readonly upload?: string | undefined;
+  /** Offers to upload files into a folder of a volume. `prefix` is empty, or ends with a slash. */
+  readonly volumeUpload?: VolumeFolder | undefined;
 }
 
 /** The tabs of a page. The blocks after it are the section that the panel got as `section`. */
@@ -374,6 +381,8 @@ export interface Panel {
   readonly summary?: string;
   /** The id of the panel that links to this one. A panel with a parent has no menu entry. */
   readonly parent?: string;
+  /** The links to this panel are shown only to those who may call this method. */
+  readonly method?: keyof Api;
   /** The label of a search box, if the panel wants one. */
   readonly search?: string;
   /** A figure on the overview page; undefined while the feature is unused. */

@@ -70,6 +70,9 @@ async function spareFile(scene, app) {
 
 const copiedFile = async (scene, app) => ({ path: await spareFile(scene, app), sha256: hash('sha256', 'text') });
 
+const newFile = (scene) => ({ path: scene.fresh('upload'), bytes: 4 });
+const NEW_CONTENT = { body: [Buffer.from('scan')] };
+
 async function stoppedApp(scene) {
   const volume = scene.fresh('scrap');
   await deployOnlyCopy(scene, volume, 'c');
@@ -123,6 +126,7 @@ export const api: Examples = {
   'volumes.read-file': onApps(async (scene, app) => ({ volume: `${app}/data`, path: await spareFile(scene, app) })),
   'volumes.read-files': onApps(async (scene, app) => ({ volume: `${app}/data`, names: [await spareFile(scene, app)] })),
   'volumes.delete-copied': onApps(async (scene, app) => ({ volume: `${app}/data`, ...(await copiedFile(scene, app)) })),
+  'volumes.write-file': onApps((scene, app) => ({ volume: `${app}/data`, ...newFile(scene) }), NEW_CONTENT),
   'volumes.inventory': {},
   'volumes.take-snapshot': onApps(ofApp),
   'volumes.checkpoint': onApps(ofApp),
@@ -144,6 +148,14 @@ export const peer: Examples = {
     async (scene, app) => ({ service: app, name: 'data', path: await spareFile(scene, app) }),
     { to: holder },
   ),
+  'volumes.read-snapshot-here': onApps(
+    async (scene, app) => ({ service: app, name: 'data', path: PLANTED_FILE, snapshot: await scene.newSnapshot(app) }),
+    { to: holder },
+  ),
+  'volumes.write-here': onApps((scene, app) => ({ service: app, name: 'data', ...newFile(scene) }), {
+    ...NEW_CONTENT,
+    to: holder,
+  }),
   'volumes.read-files-here': onApps(
     async (scene, app) => ({ service: app, name: 'data', names: [await spareFile(scene, app)] }),
     { to: holder },

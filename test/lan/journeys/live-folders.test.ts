@@ -19,6 +19,17 @@ adopt() { folder set_aside; folder adopted "$(folder add_new_files $volume)"; fo
 test.each([
   ['refuses a claim without the proof', 'echo guess >.robonet-claim; claim || true', /nothing proves/],
   ['refuses a folder of another user', 'chown 1001 data; claim || true', /belongs to another user/],
+  ['refuses a project of another user', 'chown 1001 .; claim || true', /belongs to another user/],
+  [
+    "refuses a link to root's file as the proof",
+    'echo proof >../of-root; ln -sf ../of-root .robonet-claim; chown 1001 data; claim || true',
+    /nothing proves/,
+  ],
+  [
+    'does not take a folder that another user has got since the claim',
+    'claim; chown 1001 data; folder set_aside || cat data/both',
+    /belongs to another user\noriginal$/,
+  ],
   ['refuses a link in place of the folder', 'mv data real; ln -s /etc data; claim || true', /not a plain folder/],
   [
     'does not follow a link that replaces the project',
@@ -41,6 +52,12 @@ test.each([
     /^both$/,
   ],
   ['lets not even root open a closed folder', 'claim; adopt; folder close false; ls data || true', /cannot open/],
+  ['blocks the folder until it shows its volume', 'claim; folder set_aside; ls data || true', /cannot open/],
+  [
+    'lets no user write into a mount point that has lost its mount',
+    'claim; adopt; umount data; setpriv --reuid 1000 touch data/scan || ls -A data',
+    /^touch: [^\n]*(?:denied|not permitted)$/,
+  ],
   [
     'blocks the folder at boot',
     'claim; adopt; umount data; sh -eu ../records/live-folders.sh close_all $top/records; ls data || true',
@@ -66,6 +83,24 @@ test.each([
     `claim; adopt; install -m 4755 /bin/true $volume/tool; mknod $volume/disk b 8 0; folder give_back $volume 1
      mountpoint data || true; ls data; stat -c %a data/tool`,
     /not a mountpoint\nboth\ntool\n755$/,
+  ],
+  [
+    'returns no part of the files if their copy fails, and all of them at the next attempt',
+    `claim; adopt; (SCRIPT="cp() { mkdir files; false; }\n$SCRIPT"; folder give_back $volume 1) || ls data ||
+     folder give_back $volume 1; cat data/both`,
+    /could not be copied[^]*cannot open[^]*\napp$/,
+  ],
+  [
+    'refuses to return files to a disk that lacks the space',
+    `mkdir ../small; mount -t tmpfs -o size=1m small ../small; cp -a . ../small; mount --bind ../small .; cd $top/project
+     claim; adopt; head -c 2M /dev/zero >$volume/film; folder require_space $volume || true`,
+    /needs 2 MiB more/,
+  ],
+  [
+    'returns no files over a folder that the owner has put in place of the mount point',
+    `claim; adopt; umount data; chattr -i data 2>/dev/null || true; rmdir data; mkdir data; echo own >data/both
+     folder give_back $volume 1; cat data/both`,
+    /^own$/,
   ],
   [
     'follows a project that is renamed',

@@ -3,6 +3,7 @@ import { defineChange } from '#agent/platform/changes/change.ts';
 import { describeRetention } from './model/describe.ts';
 import { dismissLosses, moveVolumes, recoverVolumes, restoreVolumes, takeSnapshot } from './public/data-changes.ts';
 import { pruneSnapshots, removeVolumes, setLimit } from './public/space-changes.ts';
+import { editFile } from './public/edit-change.ts';
 import { takeOverNode } from './public/takeover-change.ts';
 
 const count = z.number().optional();
@@ -42,4 +43,5 @@ export const changes = [
   setRetention,
   removeVolumes,
   pruneSnapshots,
+  editFile,
 ];

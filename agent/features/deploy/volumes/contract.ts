@@ -62,6 +62,14 @@ const readingSeveral = {
     .min(1)
     .max(LIMITS.filesReadAtOnceMax),
 };
+const writing = {
+  path: entryPath,
+  bytes: z.int().min(0).describe('the length of the content'),
+  replace: z.boolean().default(false).describe('without it, an existing file is refused'),
+  ifSha256: fileStart.shape.sha256.optional().describe('replace the file only if it still has this hash'),
+  dryRun,
+};
+const written = z.object({ isReplaced: z.boolean() });
 const deletion = { path: entryPath, sha256: fileStart.shape.sha256.describe('of the copy') };
 const measuringMs = z.int().min(100).max(LIMITS.usageMsMax).default(LIMITS.usageMs);
 const pending = z.string().nullable().describe('the request that awaits approval');
@@ -338,13 +346,13 @@ export const contract = {
       streams: 'items',
     },
     'volumes.read-file': {
-      summary: 'The present content of one file of a volume.',
+      summary: 'The content of one file of a volume, now or in a snapshot.',
       timeline: 'copy files from a volume',
       isFrequent: true,
       role: 'admin',
       risk: 'read',
       touches: 'computed',
-      input: z.strictObject({ volume: reference, ...reading }),
+      input: z.strictObject({ volume: reference, ...reading, snapshot: snapshotId.optional() }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
@@ -359,6 +367,17 @@ export const contract = {
       input: z.strictObject({ volume: reference, ...readingSeveral }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
+    },
+    'volumes.write-file': {
+      summary: 'Store the body as one file of a volume. A snapshot is taken before a file is replaced.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'computed',
+      safeguard: 'approval',
+      timeline: 'write {path} in the volume {volume}',
+      upload: true,
+      input: z.strictObject({ volume: reference, ...writing }),
+      output: written,
     },
     'volumes.delete-copied': {
       summary: 'Delete a file of a volume, unless it differs from its copy or a program has it open.',
@@ -669,8 +688,9 @@ export const contract = {
       output: foundVolumes,
     },
     'volumes.files-here': {
-      summary: 'The files of a volume that this node holds.',
+      summary: 'The files of a volume that this node holds, or of a snapshot that it has.',
       access: 'work',
+      forManagers: true,
       touches: 'computed',
       risk: 'read',
       input: ofVolume.extend(listing),
@@ -679,10 +699,29 @@ export const contract = {
     'volumes.read-here': {
       summary: 'One file of a volume that this node holds.',
       access: 'work',
+      forManagers: true,
       touches: 'computed',
       risk: 'read',
       input: ofVolume.extend(reading),
       output: 'bytes',
+    },
+    'volumes.read-snapshot-here': {
+      summary: 'One file of a snapshot that this node has.',
+      access: 'work',
+      forManagers: true,
+      touches: 'computed',
+      risk: 'read',
+      input: ofVolume.extend({ ...reading, snapshot: snapshotId }),
+      output: 'bytes',
+    },
+    'volumes.write-here': {
+      summary: 'Store one file in a volume that this node holds.',
+      access: 'work',
+      forManagers: true,
+      touches: 'computed',
+      input: ofVolume.extend(writing),
+      upload: 'bytes',
+      output: written,
     },
     'volumes.read-files-here': {
       summary: 'Several files of a volume that this node holds, as a tar archive.',

@@ -5,16 +5,18 @@
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isMovingIn, protect } from '#agent/platform/definitions/protected-services.ts';
+import { deviceOf, isMovingIn, protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isAbsent, isOnline, nameOf, type Parts } from './sets/parts.ts';
 import { rightToRead } from './public/rights.ts';
-import { isNodeSet } from './public/node-sets.ts';
+import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
 import { isEmpty, serviceName } from './public/records.ts';
-import { lookUp } from './sets/views.ts';
+import { type Found, lookUp } from './sets/views.ts';
 
 type Verb = 'export' | 'take a snapshot of' | 'replace' | 'move' | 'dismiss a loss in';
+
+type Volumes = Pick<Found, 'service' | 'names'>;
 
 const TAKEOVER: Touch = { kind: 'admin', action: 'take over the volumes of another node' };
 
@@ -29,6 +31,33 @@ export const volumesOf = (service: string, verb: Verb): Touch => ({
   ...(verb === 'export' && { right: rightToRead(service) }),
 });
 
+/**
+ * An app's files can hold its passwords and decide what it runs, so a manager may open them only if it may change the
+ * app without an admin.
+ */
+function unlessManaged({ platform, isOpenToManagers }: Parts, service: string, by: Principal): readonly Touch[] {
+  if (by.isManager !== true) return [];
+  const app = serviceOfSet(service);
+  const isManaged = deviceOf(platform, by.key)?.isConfirmed === true && isOpenToManagers?.(app) === true;
+  return isManaged ? [] : [{ kind: 'admin', action: `open the files of ${app}`, excludesManagers: true }];
+}
+
+function reading(parts: Parts, service: string, { principal }: PolicyContext): readonly Touch[] {
+  return [volumesOf(service, 'export'), ...unlessManaged(parts, service, principal)];
+}
+
+/** No snapshot can undo a write to a local volume, so a manager may write none. */
+function writing(parts: Parts, { service, names }: Volumes, { principal }: PolicyContext): readonly Touch[] {
+  const kinds = parts.sets.local.get(service)?.value.volumes ?? {};
+  const isLocal = names.some((name) => kinds[name] === 'local');
+  const action = isLocal ? 'write a file of a volume that has no snapshots' : 'write a file of a volume';
+  return [
+    volumesOf(service, 'replace'),
+    ...unlessManaged(parts, service, principal),
+    { kind: 'admin', action, excludesManagers: isLocal },
+  ];
+}
+
 export function touchesOf(parts: Parts): Touches<'volumes'> {
   const { platform, sets } = parts;
   const named =
@@ -41,11 +70,15 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.take-snapshot': named('take a snapshot of'),
     'volumes.fingerprint': named('export'),
     'volumes.export': named('export'),
-    'volumes.files': named('export'),
-    'volumes.read-file': named('export'),
+    'volumes.files': ({ volume }, context) => reading(parts, serviceOf(parts, volume), context),
+    'volumes.read-file': ({ volume }, context) => reading(parts, serviceOf(parts, volume), context),
+    'volumes.write-file': ({ volume }, context) =>
+      writing(parts, lookUp(parts, volume) ?? { service: serviceOf(parts, volume), names: [] }, context),
     'volumes.read-files': named('export'),
-    'volumes.files-here': ({ service }) => [volumesOf(service, 'export')],
-    'volumes.read-here': ({ service }) => [volumesOf(service, 'export')],
+    'volumes.files-here': ({ service }, context) => reading(parts, service, context),
+    'volumes.read-here': ({ service }, context) => reading(parts, service, context),
+    'volumes.read-snapshot-here': ({ service }, context) => reading(parts, service, context),
+    'volumes.write-here': ({ service, name }, context) => writing(parts, { service, names: [name] }, context),
     'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
     'volumes.claim-folders': ({ service }) => [volumesOf(service, 'replace'), volumesOf(service, 'export')],
     'volumes.move': ({ volume }) => {

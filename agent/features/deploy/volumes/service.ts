@@ -18,6 +18,7 @@ import { Integrity } from './replication/integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './public/limits.ts';
 import { type LocalSet, retentionOf } from './sets/local-set.ts';
 import { deleteCopied, listFiles, readFile, readFiles } from './node/files.ts';
+import { writeFile } from './node/write-file.ts';
 import { LocalVolumes } from './node/local-volumes.ts';
 import { nameOf, type Parts } from './sets/parts.ts';
 import { sealLastChanges } from './holder/last-changes.ts';
@@ -218,6 +219,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       'volumes.files': (input, context) => new Requests(parts, context).files(input),
       'volumes.read-file': (input, context) => new Requests(parts, context).readFile(input),
       'volumes.read-files': (input, context) => new Requests(parts, context).readFiles(input),
+      'volumes.write-file': (input, context) => new Requests(parts, context).writeFile(input, context.body),
       'volumes.delete-copied': (input, context) => new Requests(parts, context).deleteCopied(input),
       'volumes.remove': (input) => removals.remove(input),
       'volumes.remove-snapshot': (input) => removals.removeSnapshot(input),
@@ -340,6 +342,16 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
         platform.activity.record(from, 'files', accountedTo(principal));
         return readFile(local, input);
       },
+      'volumes.read-snapshot-here': (input, { from, principal }) => {
+        platform.activity.record(from, 'files', accountedTo(principal));
+        return readFile(local, input);
+      },
+      async *'volumes.write-here'(input, { upload, from, principal }) {
+        if (!input.dryRun) platform.activity.record(from, 'files', accountedTo(principal));
+        const result = await writeFile(local, input, upload);
+        if (!input.dryRun) sizes.expire(local.get(input.service).set);
+        yield result;
+      },
       'volumes.read-files-here': (input, { from, principal }) => {
         platform.activity.record(from, 'files', accountedTo(principal));
         return readFiles(local, input);
@@ -359,6 +371,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       endHostWrites: async (service) => (await folders?.endWrites(service)) === true,
       provideTieCheck: (check) => {
         parts.checkTie = check;
+      },
+      provideManagerCheck: (check) => {
+        parts.isOpenToManagers = check;
       },
       provideBackups: (files) => {
         backedUpFiles = files;

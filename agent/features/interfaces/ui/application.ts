@@ -25,7 +25,7 @@ import { type Challenge, type Hello, VERBATIM_PANELS } from './panels/protocol.t
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads } from './downloads.ts';
-import { destinationOf, upload, uploadEnd, uploadStep } from './transfers.ts';
+import { destinationOf, upload, uploadEnd, uploadStep, uploadToVolume, volumeUploadStep } from './transfers.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { inLocalTime } from './panels/local-times.ts';
@@ -221,6 +221,11 @@ function addSessionRoutes(app: Hono<HttpEnv>, features: readonly Feature[], logi
   app.post('/api/upload', async (c) => {
     const { session } = await visitorOf(c);
     return sendJson(c, 200, await session.protect(upload(session, validate(uploadStep, c.req.query()), bodyOf(c))));
+  });
+  app.post('/api/volume-upload', async (c) => {
+    const { session } = await visitorOf(c);
+    const step = validate(volumeUploadStep, c.req.query());
+    return sendJson(c, 200, await session.protect(uploadToVolume(session, step, bodyOf(c))));
   });
   app.get('/download/:ticket', (c) => downloads.serve(c.req.param('ticket'), c.req.raw.signal));
 }

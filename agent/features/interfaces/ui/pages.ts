@@ -6,12 +6,13 @@ import { authorize } from '#agent/platform/policy/roles.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import type { Action, Notice } from '#agent/platform/contract/panel.ts';
+import type { Action, Cell, Link, Notice } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { appsPanel } from './apps/apps-panel.ts';
+import { appFilesPanel } from './apps/files-panel.ts';
 import { catalogPanel } from './apps/catalog-panel.ts';
 import { withProgress } from './checklist.ts';
 import { devicesPanel } from './devices-panel.ts';
@@ -58,6 +59,7 @@ const CORE_PANELS = [
   appsPanel,
   setupPanel,
   catalogPanel,
+  appFilesPanel,
   overviewPanel,
   updatesPanel,
   releaseFilePanel,
@@ -232,9 +234,20 @@ export class Pages {
         .map(buttonOf)
         .filter(({ id }, index, all) => all.findIndex((each) => each.id === id) === index),
     });
-    if (block.kind === 'table') return { ...convert(block), rows: block.rows.map(convert) };
+    if (block.kind === 'table') {
+      const rows = block.rows.map((row) => ({
+        ...convert(row),
+        cells: row.cells.map((cell) => this.#permitted(cell)),
+      }));
+      return { ...convert(block), rows };
+    }
     if (block.kind === 'cards') return { ...block, cards: block.cards.map(convert) };
-    if (block.kind === 'notices') return { ...block, notices: block.notices.map(convert) };
+    if (block.kind === 'notices') {
+      const notices = block.notices.map((each) =>
+        convert(this.#mayOpen(each.link) ? each : { ...each, link: undefined }),
+      );
+      return { ...block, notices };
+    }
     if (block.kind === 'details') return convert(block);
     if (block.kind !== 'toolbar') return block;
     return {
@@ -243,7 +256,19 @@ export class Pages {
       upload: this.#mayCall(isReservedFile(block.upload ?? '') ? 'update.start' : 'objects.put')
         ? block.upload
         : undefined,
+      volumeUpload: this.#mayCall('volumes.write-file') ? block.volumeUpload : undefined,
     };
+  }
+
+  /** Returns the cell without a link that the role cannot follow. */
+  #permitted(cell: Cell): Cell {
+    if (cell === null || typeof cell !== 'object' || !('text' in cell) || this.#mayOpen(cell.link)) return cell;
+    return { ...cell, link: undefined };
+  }
+
+  #mayOpen(link: Link | undefined): boolean {
+    const method = link && this.#panels.find(({ id }) => id === link.panel)?.method;
+    return method === undefined || this.#mayCall(method);
   }
 
   /**

@@ -39,3 +39,20 @@ export function upload(
   if (input.step === 'abort') return client.call('objects.upload-abort', target);
   return client.call('objects.upload-begin', { ...target, metadata: {} });
 }
+
+export const volumeUploadStep = z.object({
+  step: z.enum(['check', 'create', 'replace']),
+  volume: z.string(),
+  path: z.string(),
+  bytes: z.coerce.number(),
+});
+
+/** A `check` has no body. It fails as the upload would, and tells whether that would replace a file. */
+export function uploadToVolume(
+  { client }: Session,
+  { step, ...file }: z.infer<typeof volumeUploadStep>,
+  body: AsyncIterable<Uint8Array>,
+): Promise<unknown> {
+  const input = { ...file, replace: step !== 'create', dryRun: step === 'check' };
+  return client.call('volumes.write-file', input, { body, timeoutMs: 0 });
+}

@@ -421,6 +421,7 @@ export class FakeVolumeDisk {
 
   #folderCalls(): FolderCalls {
     const medium = this.#medium;
+    const stagedFiles = new Map<string, string>();
     const select = (path: string, entry?: string): Files =>
       new Map(
         medium
@@ -501,6 +502,20 @@ export class FakeVolumeDisk {
           files.delete(entry);
           medium.setVolume(path, files);
         }),
+      stageFile: async (_path, id, bytes, content) => {
+        const staged = Buffer.from(await bytesOf(content));
+        if (staged.length !== bytes) throw new Error('it has arrived incomplete');
+        stagedFiles.set(id, staged.toString());
+      },
+      placeFile: (path, id, entry, expected) =>
+        medium.write('placeFile', path, () => {
+          const files = new Map(medium.volume(path));
+          const present = files.has(entry) ? hash('sha256', files.get(entry)!) : 'absent';
+          if (expected !== 'any' && expected !== present)
+            throw new Error(expected === 'absent' ? FILE_FAILURES.exists : FILE_FAILURES.differs);
+          medium.setVolume(path, files.set(entry, stagedFiles.get(id)!));
+        }),
+      discardFile: async (_path, id) => void stagedFiles.delete(id),
       async *pack(path, entry) {
         const files = await medium.read('pack', 40, () => medium.volume(path) && select(path, entry));
         if (files === undefined) throw new Error('the volume is not there');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { features } from '#agent/features.ts';
 import { DeviceSession } from '#agent/features/interfaces/ui/device-session.ts';
 import { Devices } from '#agent/features/interfaces/ui/devices.ts';
@@ -100,7 +101,122 @@ volumes: {data: {}}
 x-robonet: ${settings}`,
   );
 
+const FILES = { panel: 'app-files', item: 'shop/data' };
+const upload = (api, path, text, volume = 'shop/data') =>
+  api.call(
+    'volumes.write-file',
+    { volume, path, bytes: text.length, replace: true },
+    { body: Readable.from([Buffer.from(text)]) },
+  );
+
+async function download({ actionOf }) {
+  const { open } = (await actionOf('Download')).opens({}).download;
+  return Buffer.concat(await Array.fromAsync(open(new AbortController().signal))).toString();
+}
+
 export const scenarios: Record<string, Scenario> = {
+  async "an app's files: a manager uploads and edits one through another node, and overwrites no newer change"(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must(`app up ${shop('{on: [b]}')} --yes`);
+    const [a] = world.machines;
+    const manager = await pair(world, 'manager');
+    const asManager = (work, route = FILES) => onPage(a, route, work, manager);
+    await asManager(({ api }) => upload(api, 'settings', 'one\r\n'));
+    const { snapshot } = await a.api('volumes.take-snapshot', { volume: 'shop' });
+
+    await asManager(async ({ actionOf, buttons, api }) => {
+      assert.deepEqual(
+        buttons.map(({ label }) => label),
+        ['Download', 'Edit'],
+      );
+      const edit = await actionOf('Edit');
+      const opened = Object.fromEntries((await edit.form()).map(({ name, value }) => [name, value]));
+      const values = { ...opened, text: 'two\n' };
+      const { id: plan, differences } = await edit.preview(values);
+      assert.deepEqual(differences[0].lines, ['-one', '+two']);
+      assert.match((await edit.run({ api, values, plan, progress() {} })).message, /^Saved settings/);
+      const stale = { api, values: { ...opened, text: 'three\n' }, plan, progress() {} };
+      await assert.rejects(edit.run(stale), /has changed since it was opened/);
+    });
+    assert.equal(await asManager(download), 'two\r\n');
+    assert.equal(await asManager(download, { ...FILES, section: snapshot }), 'one\r\n');
+  },
+
+  async "an app's files: a viewer opens none, and a manager none of an app with a grant or a reservation"(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must(`app up ${shop('{on: [b], volumes: {data: {copies: 1}}}')} --yes`);
+    const granted = `services: {db: {image: ${IMAGE}, restart: always, cap_add: [NET_ADMIN], volumes: ['data:/data']}}
+volumes: {data: {}}
+x-robonet: {on: [b]}`;
+    await world.must(`app up ${writeCompose('router', 'compose.yaml', granted)} --yes`);
+    const [a] = world.machines;
+    const manager = await pair(world, 'manager');
+    const viewer = await pair(world, 'viewer');
+    const data = { panel: 'apps', item: 'shop', section: 'data' };
+    assert.match(JSON.stringify(await onPage(a, data, undefined, manager)), /app-files/);
+    assert.doesNotMatch(JSON.stringify(await onPage(a, data, undefined, viewer)), /app-files/);
+
+    const assertClosed = (sessionOf, service, refusal) =>
+      inFeature(a, 'ui', async (platform) => {
+        const { client } = await sessionOf(platform);
+        const file = { volume: `${service}/data`, path: 'a' };
+        for (const method of ['volumes.files', 'volumes.read-file'])
+          await assert.rejects(async () => Array.fromAsync(client.stream(method, file)), refusal);
+        await assert.rejects(upload(client, 'a', 'text', file.volume), refusal);
+      });
+    await assertClosed(viewer, 'shop', /needs the role admin/);
+    await assertClosed(manager, 'router', /only an admin may open the files of router/);
+    await onPage(a, FILES, ({ api }) => assert.rejects(upload(api, 'a', 'text'), /has no snapshots/), manager);
+    await world.must('ui reserve shop');
+    await sleep(5_000);
+    await assertClosed(manager, 'shop', /an admin has reserved shop/);
+  },
+
+  async "an app's files: the notice of lost changes opens the files that were set aside"(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const manager = await pair(world, 'manager');
+    assert(await owner.join(await world.addMachine()));
+    for (const name of ['b', 'c']) await world.must(`voters add ${name}`);
+    await sleep(30_000);
+    const app = Object.assign(world.addApp(), { extras: 'x-robonet: {failover: always}\n' });
+    assert(await owner.deploy(app));
+    await sleep(10_000);
+    await inject(world, 'unplug', app.holder, 90_000);
+    await sleep(60_000);
+
+    const [a] = world.machines;
+    const asManager = (route, work?) => onPage(a, route, work, manager);
+    const notices = (await asManager({ panel: 'apps' })).flatMap((block) => block.notices ?? []);
+    const { link } = notices.find((notice) => notice.link?.label === 'Open the files that were set aside');
+    assert.match(link.section, /-unreplicated$/);
+    const [{ rows }] = await asManager(link);
+    const routes = rows.map(({ cells }) => cells[0].link);
+    const pages = await Array.fromAsync(routes, (route) => asManager(route));
+    assert.match(JSON.stringify(pages), /"Files that were set aside/);
+    const withFile = routes[pages.findIndex(([, table]) => table.rows.length > 0)];
+    assert.notEqual(await asManager(withFile, download), '');
+  },
+
+  async "an app's files: only an admin has the button that deletes a removed app's data"(world) {
+    await Owner.setUp(world, 2, 0);
+    await world.must(`app up ${shop('{}')} --yes`);
+    const [a] = world.machines;
+    await onPage(a, FILES, ({ api }) => upload(api, 'note', 'kept'));
+    await world.must('app down shop --yes');
+    await sleep(10_000);
+    const route = { panel: 'apps', item: 'shop' };
+    assert.equal(await onPage(a, FILES, download), 'kept');
+    const labels = await onPage(
+      a,
+      route,
+      ({ buttons }) => buttons.map(({ label }) => label),
+      await pair(world, 'manager'),
+    );
+    assert.deepEqual(labels, ['Reinstall']);
+    const { steps } = await onPage(a, route, async ({ actionOf }) => (await actionOf('Delete its data')).preview({}));
+    assert.match(steps[0], /delete the volumes of shop/);
+  },
+
   async "an app's page shows the last and next run of a scheduled command, and runs it"(world) {
     await Owner.setUp(world, 2, 0);
     await world.must(`app up ${shop("{on: [b], schedules: {dump: {cron: '0 3 1 1 *', command: dump}}}")} --yes`);

@@ -9,7 +9,6 @@ import {
   isMovingIn,
   isPairedManager,
   isProtected,
-  isReserved,
   protect,
   PROTECTED_KEYS,
 } from '#agent/platform/definitions/protected-services.ts';
@@ -20,6 +19,7 @@ import { neighboursOf } from '../public/networks.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Definition, Records } from '../records/records.ts';
 import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from '../public/versions.ts';
+import { isOpenToManagers } from '../records/open-to-managers.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 import { coversImage, Delegations } from '../records/delegations.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
@@ -141,15 +141,8 @@ export class Permissions {
     return this.isProtected(name) && !this.#platform.authority.actsAsAdmin(principal);
   }
 
-  /**
-   * Whether the app has no grant and is not reserved. A removed app is judged by its last definition, because its data
-   * stays.
-   */
   isOpenToManagers(name: string): boolean {
-    const last =
-      this.#records.definitions.local.get(name)?.value.spec ??
-      this.#records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec;
-    return !isReserved(this.#platform, name) && (last == null || !reachesBeyondItself(name, last));
+    return isOpenToManagers(this.#platform, this.#records, name);
   }
 
   /** Whether the principal, of this node or another, is a manager who may change the app without an admin. */

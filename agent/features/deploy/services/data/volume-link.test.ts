@@ -8,6 +8,7 @@ test('the version that replaces a failed update gets the volumes that the update
     attach: vi.fn(() => new Wait('quorum', '')),
     onChange: vi.fn(),
     provideTieCheck: vi.fn(),
+    provideManagerCheck: vi.fn(),
     holderOf: () => holder,
   };
   const updated = { spec: { volumes: { data: {} } } };

@@ -16,6 +16,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { copyFromVolumes, moveIntoVolumes } from './conversions.ts';
 import { deliverFiles } from './deliver-files.ts';
 import { FormerVolumes } from './former-volumes.ts';
+import { isOpenToManagers } from '../records/open-to-managers.ts';
 import type { Assignment, Records } from '../records/records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
@@ -187,6 +188,7 @@ export class VolumeLink {
     if (volumes === this.#volumes) return volumes;
     this.#volumes = volumes;
     volumes.provideTieCheck(this.#checkTie);
+    volumes.provideManagerCheck((app) => isOpenToManagers(this.#platform, this.#records, app));
     volumes.onChange(() => this.#onChange?.());
     this.#onChange?.();
     return volumes;

@@ -178,6 +178,14 @@ export interface FolderCalls {
   /** Yields a tar archive of the named entries of one folder. Throws if one is missing, or changes while it is read. */
   readFiles: (path: string, folder: string | undefined, names: readonly string[]) => AsyncIterable<Uint8Array>;
   deleteCopied: (path: string, entry: string, sha256: string) => Promise<void>;
+  /** Stores `content` beside the volume under a new `id`, durably. Throws unless it has exactly `bytes`. */
+  stageFile: (path: string, id: string, bytes: number, content: AsyncIterable<Uint8Array>) => Promise<void>;
+  /**
+   * Makes a staged file the `entry` of the volume, durably, and follows no symbolic link. `expected` is `absent`, `any`,
+   * or the SHA-256 of the present file. A replaced file keeps its owner and mode, and a new one gets its folder's.
+   */
+  placeFile: (path: string, id: string, entry: string, expected: string) => Promise<void>;
+  discardFile: (path: string, id: string) => Promise<void>;
   /** Reads all files below the folder, and returns the unreadable ones. Paths begin with `./`. */
   unreadableIn: (folder: string) => Promise<readonly string[]>;
   /**
@@ -209,4 +217,5 @@ export const FILE_FAILURES = {
   missing: 'it is not there',
   differs: 'it differs from its copy',
   open: 'a program has it open',
+  exists: 'it exists already',
 } as const;

@@ -56,6 +56,11 @@ export const linuxFolders: FolderCalls = {
   readFiles: (path, folder, names) =>
     streamAsRoot({ script: scripts.READ_FILES, words: [path, folder ?? '', ...names] }),
   deleteCopied: (path, entry, sha256) => run(scripts.DELETE_COPIED, path, entry, sha256),
+  stageFile: async (path, id, bytes, input) => {
+    await runAsRoot({ script: scripts.STAGE_FILE, words: [path, id, String(bytes)], input });
+  },
+  placeFile: (path, id, entry, expected) => run(scripts.PLACE_FILE, path, id, entry, expected),
+  discardFile: (path, id) => run(scripts.DISCARD_FILE, path, id),
   fingerprint: async (path) => (await outputOf(scripts.FINGERPRINT, path)).trim(),
   size: async (path) => {
     const printed = await outputOf(scripts.SIZE, path);

@@ -1,4 +1,4 @@
-/** Lists, reads and deletes single files of the volumes that this node holds, whether or not their service runs. */
+/** Lists, reads and deletes single files of this node's volumes and snapshots, whether or not their service runs. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { trialOf } from '../public/records.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -7,33 +7,24 @@ import { errors, notFound, refused } from '../public/errors.ts';
 import type { FileEntry, FileStart } from '../public/schemas.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 
-interface Target {
+export interface Target {
   readonly service: string;
   readonly name: string;
   readonly path?: string | undefined;
 }
 
-export async function* listFiles(
+export function listFiles(
   local: LocalVolumes,
   target: Target & { readonly depth: number; readonly snapshot?: string | undefined },
 ): AsyncGenerator<FileEntry> {
-  const { service, name, path, depth, snapshot } = target;
-  const holder = local.holder(service);
-  const held = snapshot === undefined ? undefined : holder.holdFolder(name, snapshot);
-  try {
-    yield* local.get(service).set.parts.pool.disk.listFiles(held?.path ?? (await holder.folderOf(name)), path, depth);
-  } catch (error) {
-    throw faultOf(target, error);
-  } finally {
-    held?.release?.();
-  }
+  return readFrom(local, target, (disk, volume) => disk.listFiles(volume, target.path, target.depth));
 }
 
 export function readFile(
   local: LocalVolumes,
-  target: Target & { readonly path: string; readonly after?: FileStart | undefined },
+  target: Target & { readonly path: string; readonly after?: FileStart | undefined; readonly snapshot?: string },
 ): AsyncGenerator<Uint8Array> {
-  return readLive(local, target, (disk, volume) => disk.readFile(volume, target.path, target.after));
+  return readFrom(local, target, (disk, volume) => disk.readFile(volume, target.path, target.after));
 }
 
 export function readFiles(
@@ -41,24 +32,35 @@ export function readFiles(
   target: Target & { readonly folder?: string | undefined; readonly names: readonly string[] },
 ): AsyncGenerator<Uint8Array> {
   const { folder, names } = target;
-  return readLive(local, { ...target, path: folder }, (disk, volume) => disk.readFiles(volume, folder, names));
+  return readFrom(local, { ...target, path: folder }, (disk, volume) => disk.readFiles(volume, folder, names));
 }
 
-async function* readLive(
+/** Runs `read` on the volume's folder, or on its folder in the target's snapshot, which a standby may have too. */
+async function* readFrom<Item>(
   local: LocalVolumes,
-  target: Target,
-  read: (disk: FolderCalls, volume: string) => AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  const { service, name } = target;
-  const folder = await local.holder(service).folderOf(name);
-  const { pool } = local.get(service).set.parts;
-  const release = pool.beginRead();
+  target: Target & { readonly snapshot?: string | undefined },
+  read: (disk: FolderCalls, volume: string) => AsyncIterable<Item>,
+): AsyncGenerator<Item> {
+  const { service, name, snapshot } = target;
+  const { set, holder, standby } = local.get(service);
+  const { pool } = set.parts;
+  let release: (() => void) | undefined;
   try {
-    yield* read(pool.disk, folder);
+    if (snapshot === undefined) {
+      const folder = await local.holder(service).folderOf(name);
+      release = pool.beginRead();
+      yield* read(pool.disk, folder);
+    } else if (holder === undefined) {
+      yield* standby.receiver.read(name, snapshot, (folder) => read(pool.disk, folder));
+    } else {
+      const held = holder.holdFolder(name, snapshot);
+      release = held.release;
+      yield* read(pool.disk, held.path);
+    }
   } catch (error) {
     throw faultOf(target, error);
   } finally {
-    release();
+    release?.();
   }
 }
 
@@ -77,7 +79,7 @@ export async function deleteCopied(
   });
 }
 
-function faultOf({ service, name, path = '' }: Target, error: unknown): Fault {
+export function faultOf({ service, name, path = '' }: Target, error: unknown): Fault {
   if (isFault(error)) return error;
   const text = messageOf(error);
   if (text === FILE_FAILURES.missing)

@@ -183,6 +183,8 @@ export type TieCheck = (service: string, node: string, by: Principal) => Promise
 
 export interface Volumes {
   provideTieCheck(check: TieCheck): void;
+  /** `check` returns whether a manager may change an app without an admin. */
+  provideManagerCheck(check: (app: string) => boolean): void;
   /** The folders on this node that show a volume. */
   liveFolders(): readonly LiveFolder[];
   /**

@@ -1,8 +1,18 @@
 /** The remedies that the problems of volumes share with refusals and failed changes. */
 import { type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { filesLink } from './file-pages.ts';
 
 export const snapshotsOf = (volume: string): Remedy =>
   remedy('reads', `volume snapshots ${volume}`, ['volumes.snapshots', { volume }]);
+
+/** Copies a volume's files out of a snapshot that was set aside. The page shows all volumes of that snapshot. */
+export const copyOfSetAside = (service: string, volume: string, snapshot: string): Remedy =>
+  remedy(
+    'reads',
+    `volume get ${service}/${volume} . ${service}-${volume}-${snapshot} --snapshot ${snapshot}`,
+    ['volumes.export', { volume: `${service}/${volume}`, snapshot }],
+    { role: 'admin', page: { ...filesLink(service, snapshot), title: 'the files that were set aside' } },
+  );
 
 export const volumeDetails = (volume: string): Remedy =>
   remedy('reads', `volume show ${volume}`, ['volumes.list', { volume }]);

@@ -184,12 +184,16 @@ export class Receiver {
   }
 
   pack(volume: string, snapshot: string, entry: string | undefined): AsyncIterable<Uint8Array> {
-    const { parts, copy } = this.#set;
-    const path = join(copy.snapshotPath(snapshot), volume);
-    return this.#afterReplay(snapshot, () => packFolder(parts.pool.disk, path, entry));
+    return this.read(volume, snapshot, (folder) => packFolder(this.#set.parts.pool.disk, folder, entry));
   }
 
-  async *#afterReplay(snapshot: string, read: () => AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  /** Runs `read` on the folder of a volume in a snapshot. */
+  read<Item>(volume: string, snapshot: string, read: (folder: string) => AsyncIterable<Item>): AsyncIterable<Item> {
+    const folder = join(this.#set.copy.snapshotPath(snapshot), volume);
+    return this.#afterReplay(snapshot, () => read(folder));
+  }
+
+  async *#afterReplay<Item>(snapshot: string, read: () => AsyncIterable<Item>): AsyncGenerator<Item> {
     const { copy, disk } = this.#set;
     if (copy.logged.includes(snapshot)) await disk.runExclusive(() => this.#replay(snapshot));
     yield* read();

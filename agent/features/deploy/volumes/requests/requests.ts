@@ -1,4 +1,6 @@
 /** The commands that change or export volumes. Each checks the request, and passes it to the node that has the data. */
+import { Readable } from 'node:stream';
+import { assert } from '#core/errors/assert.ts';
 import { snapshotsOf, useCopyOn } from '../public/remedies.ts';
 import { serviceDetails } from '#agent/platform/health/common-remedies.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
@@ -256,14 +258,39 @@ export class Requests {
     const [service, name] = this.#single(found);
     const snapshot = at === undefined ? given : await this.#snapshotAt(found, at);
     const input = { service, name, snapshot, ...listing };
-    yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.files-here', input, { signal: this.#signal });
+    const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
+    yield* this.#peers.streams.open(node, 'volumes.files-here', input, { signal: this.#signal });
   }
 
-  async *readFile({ volume, ...reading }: Input<'volumes.read-file'>): AsyncGenerator<Uint8Array> {
+  async *readFile({ volume, snapshot, ...reading }: Input<'volumes.read-file'>): AsyncGenerator<Uint8Array> {
     const found = find(this.#parts, volume);
     const [service, name] = this.#single(found);
     const input = { service, name, ...reading };
-    yield* this.#peers.streams.open(this.#holderOf(found), 'volumes.read-here', input, { signal: this.#signal });
+    const { streams } = this.#peers;
+    const options = { signal: this.#signal };
+    yield* snapshot === undefined
+      ? streams.open(this.#holderOf(found), 'volumes.read-here', input, options)
+      : streams.open(
+          await this.#nodeWith(found, snapshot),
+          'volumes.read-snapshot-here',
+          { ...input, snapshot },
+          options,
+        );
+  }
+
+  async writeFile(
+    { volume, ...writing }: Input<'volumes.write-file'>,
+    body: AsyncIterable<Uint8Array>,
+  ): Output<'volumes.write-file'> {
+    const found = find(this.#parts, volume);
+    const [service, name] = this.#single(found);
+    const input = { service, name, ...writing, replace: writing.replace || writing.ifSha256 !== undefined };
+    const options = { upload: writing.dryRun ? Readable.from([]) : body, signal: this.#signal };
+    const [result] = await Array.fromAsync(
+      this.#peers.streams.open(this.#holderOf(found), 'volumes.write-here', input, options),
+    );
+    assert(result !== undefined, 'the holder yields a result, or fails');
+    return result;
   }
 
   async *readFiles({ volume, ...reading }: Input<'volumes.read-files'>): AsyncGenerator<Uint8Array> {

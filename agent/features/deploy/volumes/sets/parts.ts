@@ -49,6 +49,8 @@ export interface Parts {
   plans: ReadonlyMap<string, VolumePlan>;
   /** Set together with the first plans. */
   checkTie?: TieCheck;
+  /** Set together with the first plans. Until then, no app is open to managers. */
+  isOpenToManagers?: (app: string) => boolean;
   /** Undefined on a node that cannot have live folders. */
   folders?: FolderControl | undefined;
 }

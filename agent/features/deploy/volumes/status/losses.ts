@@ -1,11 +1,12 @@
 /** The problems of changes that a failover has lost: one for each loss, with its date and its snapshot. */
-import { snapshotsOf } from '../public/remedies.ts';
+import { copyOfSetAside, snapshotsOf } from '../public/remedies.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { type Advice, advise, inTerminal } from '#core/errors/advice.ts';
+import { mentionOf } from '#core/errors/remedy.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describeLoss, lossesOf } from '../model/describe.ts';
 import { describeSetAside, setAsideOf } from '../model/set-aside.ts';
@@ -15,7 +16,7 @@ import { dismissal, oldCopy } from './advice.ts';
 
 const GET_HELP = '`robonet volume get --help`';
 const STEP_WITH_SNAPSHOT =
-  'Check the latest entries in the app. If some are missing, the details have the command that copies them out. Then dismiss this.';
+  'Check the latest entries in the app. If some are missing, take them from the files that were set aside. Then dismiss this.';
 
 interface ServiceLoss {
   readonly service: string;
@@ -103,15 +104,15 @@ function adviceFor(
   if (kept !== undefined) {
     // A restore of that snapshot would set aside everything written since the failover.
     const { snapshot, volumes } = kept;
-    const commands = volumes.map(
-      (volume) =>
-        `\`robonet volume get ${service}/${volume} . ${service}-${volume}-${snapshot} --snapshot ${snapshot}\``,
-    );
-    const get = inTerminal(
-      `Copy its files into a new folder with ${commands.join(' and ') || GET_HELP}, and take those that you miss.`,
-    );
+    const [first, ...others] = volumes.map((volume) => copyOfSetAside(service, volume, snapshot));
+    const get =
+      first === undefined
+        ? inTerminal(`Copy its files into a new folder with ${GET_HELP}, and take those that you miss.`)
+        : advise`Run ${first} to get its files, and take those that you miss.`;
+    const more =
+      others.length === 0 ? '' : inTerminal(`Get its other volumes with ${others.map(mentionOf).join(' and ')}.`);
     const when = hasOthers ? `When you have done that for each loss of ${service}, run` : 'Then run';
-    return advise`${hasContainer ? advise`${container} ` : ''}${get} ${when} ${dismissOwn}.`;
+    return advise`${hasContainer ? advise`${container} ` : ''}${get} ${more === '' ? '' : advise`${more} `}${when} ${dismissOwn}.`;
   }
   if (memberOf(parts, loss.node) === undefined)
     return advise`Check the latest data, then run ${dismissAll}.${oldCopy(parts, service, node)}`;

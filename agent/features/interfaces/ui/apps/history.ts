@@ -2,12 +2,13 @@
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { restoreVolumes, takeSnapshot } from '#agent/features/deploy/volumes/public/data-changes.ts';
 import { removeVolumes } from '#agent/features/deploy/volumes/public/space-changes.ts';
+import { filesLink } from '#agent/features/deploy/volumes/public/file-pages.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/public/schemas.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { volumePathOf } from '#agent/features/deploy/services/public/volume-names.ts';
-import type { PanelRequest, Row, Table, Toolbar } from '#agent/platform/contract/panel.ts';
+import type { Action, PanelRequest, Row, Table, Toolbar } from '#agent/platform/contract/panel.ts';
 import { nodeLink } from '../panels/shared.ts';
 
 const PAGE_ROWS = 5;
@@ -19,7 +20,7 @@ export async function volumesTable({ api }: PanelRequest, { name }: ServiceView)
   ]);
   const rows = volumes.map((volume): Row => ({
     cells: [
-      volumePathOf(volume.name) ?? volume.name,
+      { text: volumePathOf(volume.name) ?? volume.name, link: filesLink(`${volume.service}/${volume.name}`) },
       { text: volume.state, tone: volume.state === 'ready' ? 'good' : 'warning' },
       { value: sizes?.[volume.name] ?? null, unit: 'bytes' },
       nodeLink(volume.holder),
@@ -61,7 +62,13 @@ export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }:
       name === app ? occasionOf(snapshot) : `${occasionOf(snapshot) ?? 'taken'} on ${snapshot.nodes.join()}`;
     const look = { label: 'Delete', danger: true };
     const removal = snapshot.label === 'unreplicated' ? [changeAction(api, removeVolumes, input, look)] : [];
-    return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [restore, ...removal] };
+    const files: Action = {
+      label: 'Files',
+      method: 'volumes.files',
+      input,
+      opens: () => ({ message: 'Opened the snapshot.', link: filesLink(name, snapshot.id) }),
+    };
+    return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [files, restore, ...removal] };
   });
   return {
     kind: 'table',

@@ -1,7 +1,11 @@
 /** Removed apps whose definition the mesh still has. */
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { deployService } from '#agent/features/deploy/services/public/deploy-change.ts';
+import { volumePathOf } from '#agent/features/deploy/services/public/volume-names.ts';
+import { filesLink } from '#agent/features/deploy/volumes/public/file-pages.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import type { VolumeView } from '#agent/features/deploy/volumes/public/schemas.ts';
+import { removeVolumes } from '#agent/features/deploy/volumes/public/space-changes.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Row, Table } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
@@ -40,15 +44,21 @@ export async function removedAppsTable(api: ApiCaller): Promise<Table> {
   return { kind: 'table', title: 'Removed apps', columns: ['App', 'Removed', 'By'], rows, pageRows: 3, empty: '' };
 }
 
-/** Returns the page of an app that the mesh does not have. */
+/** Returns the page of an app that the mesh does not have. Its volumes may have outlived its history. */
 export async function absentAppPage(api: ApiCaller, name: string): Promise<Blocks> {
   const [apps, volumes] = await Promise.all([removedApps(api), api.call('volumes.list', {}).catch(() => undefined)]);
   const removed = apps.find((app) => app.name === name);
-  if (removed === undefined) {
+  const kept = volumes?.filter(({ service }) => namesSet(name, service));
+  const data = kept === undefined || kept.length === 0 ? [] : [keptVolumesTable(name, kept)];
+  if (removed === undefined && data.length === 0) {
     const link = { label: 'Install an app', panel: 'catalog' };
     return [{ kind: 'notices', notices: [{ tone: 'muted', text: `No app is named ${name}.`, next: '', link }] }];
   }
-  const kept = volumes?.filter(({ service }) => namesSet(name, service)).map((volume) => volume.name);
+  // A global app has a set of volumes on each node.
+  const removals = [...Map.groupBy(kept ?? [], ({ service }) => service)].map(([volume, [first]]) => {
+    const label = volume === name ? 'Delete its data' : `Delete its data on ${first?.holder ?? volume}`;
+    return changeAction(api, removeVolumes, { volume }, { label, danger: true });
+  });
   return [
     {
       kind: 'details',
@@ -56,11 +66,19 @@ export async function absentAppPage(api: ApiCaller, name: string): Promise<Block
       icon: { app: name },
       state: { text: 'removed', tone: 'muted' },
       entries: [
-        ['Removed', time(removed.at)],
-        ['By', removed.author],
-        ['Volumes kept', kept === undefined ? 'unknown' : [...new Set(kept)].join(', ') || 'none'],
+        ['Removed', time(removed?.at ?? null)],
+        ['By', removed?.author ?? null],
+        ['Volumes kept', kept === undefined ? 'unknown' : kept.length || 'none'],
       ],
-      actions: [{ ...removed.reinstall, primary: true }],
+      actions: [...(removed === undefined ? [] : [{ ...removed.reinstall, primary: true }]), ...removals],
     },
+    ...data,
   ];
+}
+
+function keptVolumesTable(app: string, volumes: readonly VolumeView[]): Table {
+  const rows = volumes.map(({ service, name, holder }): Row => ({
+    cells: [{ text: volumePathOf(name) ?? name, link: filesLink(`${service}/${name}`) }, holder],
+  }));
+  return { kind: 'table', title: `Data of ${app}`, columns: ['Volume', 'On'], rows, empty: '' };
 }

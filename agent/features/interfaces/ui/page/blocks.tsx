@@ -11,6 +11,7 @@ import { Notices } from './notice-list.tsx';
 import { hrefOf } from './route.ts';
 import { TableView } from './table.tsx';
 import { UploadButton } from './upload.tsx';
+import { storeFolder, volumeFolder } from './upload-destinations.ts';
 
 const HOUR = 3_600_000;
 const RANGES = { '10 min': HOUR / 6, '1 h': HOUR, '24 h': 24 * HOUR, '7 d': 168 * HOUR, '30 d': 720 * HOUR };
@@ -64,7 +65,8 @@ function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.El
     case 'toolbar':
       return (
         <div class="row toolbar">
-          {block.upload !== undefined && <UploadButton prefix={block.upload} />}
+          {block.upload !== undefined && <UploadButton destination={storeFolder(block.upload)} />}
+          {block.volumeUpload !== undefined && <UploadButton destination={volumeFolder(block.volumeUpload)} />}
           {block.links?.map((link) => (
             <LinkButton key={link.label} link={link} />
           ))}

@@ -15,7 +15,7 @@ interface Props {
   onInput: (value: string) => void;
 }
 
-export function FieldView({ field, value, errors, isLocked, onInput }: Props): JSX.Element {
+export function FieldView({ field, value, errors, isLocked, onInput }: Props): JSX.Element | null {
   const id = useId();
   const editor = useRef<HTMLTextAreaElement>(null);
   const gutter = useRef<HTMLDivElement>(null);
@@ -40,6 +40,7 @@ export function FieldView({ field, value, errors, isLocked, onInput }: Props): J
     'aria-describedby': `${id}-notes`,
     onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
   } as const;
+  if (field.kind === 'hidden') return null;
   if (field.kind === 'clock') return <p>{`${field.label}: ${new Date().toLocaleString()}`}</p>;
   if (field.kind === 'download')
     return (

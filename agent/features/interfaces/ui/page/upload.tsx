@@ -1,26 +1,22 @@
-/** Uploads files into a folder of the store. */
+/** The button that uploads files into a folder. */
 import { withoutFullStop } from '#core/terminal/sentence.ts';
 import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
 import type { Outcome } from '../panels/protocol.ts';
 import { Controls } from './buttons.tsx';
-import { noticeOf, post, RequestError } from './api.ts';
-import { pause } from './connection.ts';
+import { noticeOf, RequestError } from './api.ts';
+import type { Destination } from './upload-destinations.ts';
 
-const PART_BYTES_MIN = 8 * 2 ** 20;
-const PARTS_MAX = 5_000;
-/** The most attempts of one upload request: enough for another node to take over the page. */
-const ATTEMPTS = 12;
 const NAMES_SHOWN_MAX = 5;
 
-export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
+export function UploadButton({ destination }: { destination: Destination }): JSX.Element {
   const { track } = useContext(Controls);
   const picker = useRef<HTMLInputElement>(null);
   const start = (input: HTMLInputElement): void => {
     const files = Array.from(input.files ?? []);
     input.value = '';
     if (files.length === 0) return;
-    void track('Uploading…', (progress) => uploadAll(prefix, files, progress));
+    void track('Uploading…', (progress) => uploadAll(destination, files, progress));
   };
   return (
     <>
@@ -32,36 +28,49 @@ export function UploadButton({ prefix }: { prefix: string }): JSX.Element {
   );
 }
 
-async function uploadAll(prefix: string, files: readonly File[], progress: (text: string) => void): Promise<Outcome> {
+async function uploadAll(
+  destination: Destination,
+  files: readonly File[],
+  progress: (text: string) => void,
+): Promise<Outcome> {
   const uploaded: string[] = [];
   const replaced: string[] = [];
+  const declined: string[] = [];
+  const { keepsVersions } = destination;
   const ask = (event: Event): void => event.preventDefault();
   addEventListener('beforeunload', ask);
   try {
     for (const file of files) {
-      const name = prefix + file.name;
-      const check = new URLSearchParams({ step: 'check', name });
-      const { exists } = await postUntilAnswered<{ exists: boolean }>(`upload?${check.toString()}`, new Blob());
-      await upload(name, file, (percent) => progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`));
+      const exists = await destination.has(file);
+      if (exists && !keepsVersions && !confirm(`${file.name} exists already. Replace it?`)) {
+        declined.push(file.name);
+        continue;
+      }
+      progress(`Uploading ${file.name}. Keep this page open.`);
+      await destination.send(file, exists, (percent) =>
+        progress(`Uploading ${file.name}: ${percent}%. Keep this page open.`),
+      );
       uploaded.push(file.name);
       if (exists) replaced.push(file.name);
     }
   } catch (error) {
-    const [failed, ...untried] = files.slice(uploaded.length).map(({ name }) => name);
+    const [failed, ...untried] = files.slice(uploaded.length + declined.length).map(({ name }) => name);
     const { text, next } = noticeOf(error);
     const sentences = [
       next,
       uploaded.length === 0 ? '' : `Uploaded before that: ${namesOf(uploaded)}.`,
-      replacementText(replaced),
-      untried.length === 0 ? '' : `Not uploaded: ${namesOf(untried)}.`,
+      replacementText(replaced, keepsVersions),
+      omissionText([...declined, ...untried]),
     ];
     const message = `The upload of ${failed} failed: ${withoutFullStop(text)}.`;
     throw new RequestError({ message, next: sentences.filter(Boolean).join(' ') }, 0);
   } finally {
     removeEventListener('beforeunload', ask);
   }
-  const message = `Uploaded ${files.length === 1 ? files[0]?.name : `${files.length} files`}.`;
-  return replaced.length === 0 ? { message } : { message: `${message} ${replacementText(replaced)}`, tone: 'warning' };
+  const done =
+    uploaded.length === 0 ? '' : `Uploaded ${uploaded.length === 1 ? uploaded[0] : `${uploaded.length} files`}.`;
+  const notes = [replacementText(replaced, keepsVersions), omissionText(declined)].filter(Boolean);
+  return notes.length === 0 ? { message: done } : { message: [done, ...notes].join(' ').trim(), tone: 'warning' };
 }
 
 function namesOf(names: readonly string[]): string {
@@ -69,38 +78,10 @@ function namesOf(names: readonly string[]): string {
   return names.slice(0, NAMES_SHOWN_MAX).join(', ') + more;
 }
 
-const replacementText = (replaced: readonly string[]): string =>
-  replaced.length === 0 ? '' : `This replaced ${namesOf(replaced)}. Open a file to restore its earlier version.`;
-
-async function upload(name: string, file: File, onProgress: (percent: number) => void): Promise<unknown> {
-  const id = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => (byte % 16).toString(16)).join('');
-  const pathOf = (step: string, number = 0): string =>
-    `upload?${new URLSearchParams({ step, name, upload: id, number: String(number) }).toString()}`;
-  onProgress(0);
-  if (file.size <= PART_BYTES_MIN) return postUntilAnswered(pathOf('put'), file);
-  const partBytes = Math.max(PART_BYTES_MIN, Math.ceil(file.size / PARTS_MAX));
-  const parts: unknown[] = [];
-  await postUntilAnswered(pathOf('begin'), new Blob());
-  try {
-    for (let offset = 0; offset < file.size; offset += partBytes) {
-      onProgress(Math.floor((100 * offset) / file.size));
-      parts.push(await postUntilAnswered(pathOf('part', parts.length + 1), file.slice(offset, offset + partBytes)));
-    }
-    return await postUntilAnswered('upload-complete', { name, upload: id, parts });
-  } catch (error) {
-    void Promise.allSettled([post(pathOf('abort'), new Blob())]);
-    throw error;
-  }
+function replacementText(replaced: readonly string[], keepsVersions: boolean): string {
+  if (replaced.length === 0) return '';
+  return `This replaced ${namesOf(replaced)}.${keepsVersions ? ' Open a file to restore its earlier version.' : ''}`;
 }
 
-async function postUntilAnswered<Answer>(path: string, input: object): Promise<Answer> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await post<Answer>(path, input);
-    } catch (error) {
-      const isUnanswered = error instanceof RequestError && error.status === 0;
-      if (!isUnanswered || attempt === ATTEMPTS) throw error;
-      await pause(attempt * 1_000);
-    }
-  }
-}
+const omissionText = (names: readonly string[]): string =>
+  names.length === 0 ? '' : `Not uploaded: ${namesOf(names)}.`;

@@ -16,7 +16,7 @@ export const ADVANCED_PANEL = 'advanced';
 /** The IDs of the panels in the main menu, in order. */
 export const MAIN_PANELS: readonly string[] = [START_PANEL, 'files', 'backups', 'nodes', MORE_PANEL];
 /** The panels whose text is sent unchanged: what a person approves, wrote or searches for must never be reworded. */
-export const VERBATIM_PANELS: readonly string[] = ['approvals', 'logs', 'tasks', 'files'];
+export const VERBATIM_PANELS: readonly string[] = ['approvals', 'logs', 'tasks', 'files', 'app-files'];
 
 /** An action without its method and input, which stay on the server. */
 export interface Button extends ActionLook {

@@ -22,6 +22,7 @@ const PAGES: { readonly [Method in keyof Api]?: PageFor } = {
   'services.history': sectionOfApp('settings', 'Settings'),
   'volumes.list': sectionOfApp('data', 'Data', VOLUMES),
   'volumes.snapshots': sectionOfApp('data', 'Data'),
+  'volumes.export': sectionOfApp('data', 'Data'),
   'volumes.space': () => VOLUMES,
   'backups.list': panel('backups', 'Backups'),
   'backups.schedule': panel('backups', 'Backups'),
@@ -37,7 +38,7 @@ const PAGES: { readonly [Method in keyof Api]?: PageFor } = {
 export function pageOf({ page, method, input }: Remedy): RemedyPage | undefined {
   if (page !== undefined) return page;
   const subject = input['name'] ?? input['volume'];
-  // The volumes of a global app on one node are named APP@NODE.
-  const app = typeof subject === 'string' ? subject.split('@')[0] : undefined;
+  // The volumes of a global app on one node are named APP@NODE, and one volume APP/VOLUME.
+  const app = typeof subject === 'string' ? subject.split(/[@/]/)[0] : undefined;
   return Object.entries(PAGES).find(([name]) => name === method)?.[1](app);
 }
