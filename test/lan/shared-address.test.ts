@@ -77,7 +77,7 @@ ${NETWORK}`,
 
 const online = () => NODES.filter((name) => lan.host(name).isOn);
 const on = (node, script, stdin?) => sh(lan.host(node), script, stdin);
-const soon = (what, check) => waitFor(what, { withinMs: 180_000, everyMs: 1_000 }, check);
+const soon = (what, check) => waitFor(what, { withinMs: 120_000, everyMs: 1_000 }, check);
 const nodeOf = async (app) =>
   JSON.parse(await on(online()[0], `robonet service list ${app} --json`)).services[0].replicas[0].node;
 
@@ -148,8 +148,8 @@ async function expectSecrecy() {
     async () => (await on('client', `curl -fsS -m 5 http://${ADDRESS}/wiki`)) === 'wiki',
   );
   // The sensor's next message, and not the retained one.
-  const subscribe = 'robonet app exec mqtt -- mosquitto_sub -t attic -R -C 1 -W 20 </dev/null';
-  await soon('the sensor reaches the broker', async () => (await on(node, subscribe)) === SECRETS.mqtt);
+  const subscribe = 'timeout 60 robonet app exec mqtt -- mosquitto_sub -t attic -R -C 1 -W 20 </dev/null';
+  await soon('the sensor reaches the broker', async () => (await on('a', subscribe)) === SECRETS.mqtt);
   const frames = await capture.stop();
   expect(frames.includes('GET /wiki'), "the capture has a client's request").toBe(true);
   expect.soft(Object.values(SECRETS).filter((secret) => frames.includes(secret))).toEqual([]);
