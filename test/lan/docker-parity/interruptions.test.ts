@@ -2,8 +2,12 @@
  * Runs generated projects under Docker Compose and on a node, through edits of one container, failing checks, exits and
  * a reboot. After each event it compares which containers were restarted or interrupted, and which answer.
  * `ROBONET_COMPOSE_SEEDS=1-20` chooses the seeds, and `ROBONET_COMPOSE_AT_ONCE` how many projects run together.
+ * `dist/interruptions/` gets each comparison, the slow and failed requests, and the node's journal.
  */
+import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { appsTree, dockerTree } from '../lab/base-tree.ts';
 import { waitFor } from '../lab/wait-for.ts';
@@ -13,11 +17,10 @@ import { found } from '../stage/mesh.ts';
 import { robonetProgram } from '../stage/programs.ts';
 import { CONTAINERS, EVENT_KINDS, eventScenarioOf, JOB, stateFolderOf } from './generated-events.ts';
 import { PLAIN_IMAGE } from './generated-project.ts';
+import { CONTROL_PORT, isInterruption, isRemarkable, probeOf, type Response, responsesOf } from './responses.ts';
 
 const [first, last = first] = (process.env.ROBONET_COMPOSE_SEEDS ?? '1-3').split('-').map(Number);
 const AT_ONCE = Number(process.env.ROBONET_COMPOSE_AT_ONCE ?? 10);
-/** A server is interrupted if a request fails, or takes longer than this. */
-const ANSWER_SECONDS_MAX = 5;
 /** How long a check fails, and how long the effects of an exit are watched. */
 const WATCH_MS = 30_000;
 /** How long the containers are watched after an event has ended. */
@@ -29,6 +32,12 @@ const ROBONET = { host: 'a', client: 'docker', up: 'robonet app up --yes', down:
 const sh = (host, script, stdin: string | Buffer = '') =>
   lan.host(host).check(['sh', '-ec', script], { stdin, timeoutMs: 600_000 });
 const onBoth = (action) => Promise.all([DOCKER, ROBONET].map(action));
+
+const EVIDENCE = join(import.meta.dirname, '../../../dist/interruptions');
+rmSync(EVIDENCE, { recursive: true, force: true });
+mkdirSync(EVIDENCE, { recursive: true });
+const save = (file, text) => appendFileSync(join(EVIDENCE, file), `${new Date().toISOString()} ${text}\n`);
+const saveJournal = async () => save('journal.log', await sh('a', 'journalctl -b -o short-iso --no-pager'));
 
 const trees = { docker: await dockerTree(), node: await appsTree() };
 const lan = useLan(
@@ -46,30 +55,32 @@ const lan = useLan(
   },
 );
 
-const up = (system, { project, fileWith }, versions) =>
-  sh(system.host, `cd /srv/${project}; cat >compose.yaml; ${system.up}`, fileWith(versions));
-
-/** Returns a command that prints each port of the scenarios with the status of its response, which is 000 for none. */
-function probeOf({ host }, scenarios) {
-  const ports = scenarios.flatMap((scenario) => [...scenario.ports.values()]).join();
-  const options = `-sZ --parallel-immediate -m ${ANSWER_SECONDS_MAX} -o /dev/null -w '%{url} %{http_code}\\n'`;
-  return `curl ${options} 'http://${lan.host(host).address}:{${ports}}/' 2>/dev/null || :`;
+async function up(system, { project, fileWith }, versions) {
+  const running = sh(system.host, `cd /srv/${project}; cat >compose.yaml; ${system.up} 2>&1`, fileWith(versions));
+  save(`${system.host}-up.log`, `${project} ${JSON.stringify(versions)}\n${await running.catch(String)}`);
+  return running;
 }
+
+const probeAll = ({ host }, scenarios) =>
+  probeOf(
+    lan.host(host).address,
+    scenarios.flatMap((scenario) => [...scenario.ports.values()]),
+  );
 
 /** Returns, for each scenario, how often each container has started, and which servers answer. */
 async function stateOf(system, scenarios) {
   const counts = await sh(system.host, 'wc -l /srv/state/*/*/starts');
-  const responses = await sh(system.client, probeOf(system, scenarios));
+  const responses = responsesOf(await sh(system.client, probeAll(system, scenarios)));
   return scenarios.map(({ project, ports }) => ({
     starts: CONTAINERS.map((name) => new RegExp(`(\\d+) ${stateFolderOf(project, name)}/`).exec(counts)?.[1]),
-    answering: CONTAINERS.filter((name) => responses.includes(`:${ports.get(name)}/ 200`)),
+    answering: CONTAINERS.filter((name) => responses.some(({ port, status }) => port === ports.get(name) && status === 200)),
   }));
 }
 
 /** Returns what has happened to a scenario's containers between two states. `responses` are those in between. */
-function effectsOf({ ports }, before, after, responses = '') {
+function effectsOf({ ports }, before, after, responses: readonly Response[] = []) {
   const restarted = CONTAINERS.filter((_name, index) => before.starts[index] !== after.starts[index]);
-  const hasFailed = (name) => new RegExp(`:${ports.get(name)}/ (?!200)`).test(responses);
+  const hasFailed = (name) => responses.some((each) => each.port === ports.get(name) && isInterruption(each));
   const interrupted = before.answering.filter((name) => hasFailed(name) && !restarted.includes(name));
   return { restarted, interrupted, answering: after.answering };
 }
@@ -82,17 +93,22 @@ const untilAnswering = (system, scenarios, wantedOf) =>
     ),
   );
 
-/** Requests every port once a second during the action, and returns the responses. */
+/** Requests every port every two seconds during the action, and returns the responses. */
 async function whileProbing(system, scenarios, action) {
   await sh(system.client, 'touch /run/probing');
-  const probing = sh(system.client, `while [ -e /run/probing ]; do ${probeOf(system, scenarios)}; sleep 1; done`);
+  // Rounds overlap, so that a port that is held delays no request to the others.
+  const round = `(${probeAll(system, scenarios)}) >"$(mktemp -p "$rounds")" &`;
+  const script = `rounds=$(mktemp -d); while [ -e /run/probing ]; do ${round} sleep 2; done; wait; cat "$rounds"/*`;
+  const probing = lan.host(system.client).check(['sh', '-ec', script], { timeoutMs: 1_500_000 });
   try {
     await action();
     await sleep(AFTERMATH_MS);
   } finally {
     await sh(system.client, 'rm /run/probing');
   }
-  return probing;
+  const responses = responsesOf(await probing);
+  for (const response of responses.filter(isRemarkable)) save(`${system.host}-requests.log`, JSON.stringify(response));
+  return responses;
 }
 
 async function perform(system, scenario, step) {
@@ -121,6 +137,8 @@ function expectSame(ours, docker, exempt, title) {
         effects[key].filter((name) => exempt[key]?.includes(name) !== true),
       ]),
     );
+  const verdict = isDeepStrictEqual(compared(ours), compared(docker)) ? 'same' : 'different';
+  save('comparisons.log', `${verdict}: ${title}: ${JSON.stringify({ ours, docker, exempt })}`);
   expect.soft(compared(ours), title).toEqual(compared(docker));
 }
 
@@ -151,6 +169,7 @@ async function compareEvent(scenarios, step) {
 
 async function compareReboot(scenarios) {
   const before = await onBoth((system) => stateOf(system, scenarios));
+  await saveJournal();
   await onBoth(({ host }) => lan.host(host).reboot());
   await sh('docker', 'systemctl start docker');
   // The comparison names a server that has not returned.
@@ -186,12 +205,14 @@ test.each(batches.map((batch) => [batch]))(
           ...CONTAINERS.map((name) => stateFolderOf(project, name)),
         ]);
         await sh(system.host, `mkdir -p ${folders.join(' ')}`);
+        await sh(system.host, `systemd-run busybox httpd -f -p ${CONTROL_PORT} -h /srv/state`);
         await Promise.all(scenarios.map((scenario) => up(system, scenario, {})));
         await untilAnswering(system, scenarios, ({ ports }) => [...ports.keys()]);
       });
       for (const step of EVENT_KINDS.keys()) await compareEvent(scenarios, step);
       await compareReboot(scenarios);
     } finally {
+      await saveJournal();
       if (batch !== batches.at(-1))
         await onBoth(({ host, down }) =>
           Promise.all(scenarios.map(({ project }) => sh(host, `cd /srv/${project}; ${down}`))),
