@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
+import { objectOf } from './library.ts';
 import { digestOf, plainManifest } from './public/manifests.ts';
 
 let mesh, a;
@@ -46,6 +47,17 @@ test('pruning without a name keeps a pushed image that has a tag, and a dry run 
   expect(await missing(digests)).toEqual([]);
   expect(await prune({})).toEqual([replaced.pin.digest]);
   expect(await missing(digests)).toEqual(replaced.own);
+});
+
+test('an image whose manifest is missing can be pruned, and keeps no other image from being pruned', async () => {
+  const broken = await push('localhost/broken:1', 'broken');
+  const web = await push('localhost/web:1', 'web');
+  const db = await push('localhost/db:1', 'db');
+  const objects = await (await a.platform('images').use('objects')).open();
+  await objects.purge(objectOf(broken.pin.digest));
+  expect(await prune({ image: 'localhost/web:1' })).toEqual([web.pin.digest]);
+  expect(await prune({ image: 'localhost/broken:1' })).toEqual([broken.pin.digest]);
+  expect(await missing([...web.own, ...db.own, ...db.shared])).toEqual(web.own);
 });
 
 test('an image that a service uses is not pruned', async () => {

@@ -6,13 +6,13 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { requireReadable } from '#agent/platform/store/missing-keys.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ImageUse, ImageView } from './contract.ts';
 import { errors } from './public/errors.ts';
 import { type Library, objectOf } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
-import { variantsOf } from './public/manifests.ts';
+import { type ReadDocument, variantsOf } from './public/manifests.ts';
 import type { ImageRecord } from './records.ts';
 import { usersOfImages, usesOf } from './uses.ts';
 
@@ -109,16 +109,23 @@ export class Collector {
     return removed;
   }
 
+  /**
+   * Returns the digests that the images refer to. An architecture whose manifest or configuration is no longer in the
+   * mesh cannot run, and adds no layers.
+   */
   async #blobsOf(objects: ObjectStore, entries: readonly Entry<ImageRecord>[]): Promise<Set<string>> {
     const blobs = new Set(entries.map(({ key }) => key));
-    for (const { key, value } of entries.filter((entry) => entry.value.name !== '')) {
-      const { variants } = await variantsOf(
-        key,
-        value.architectures,
-        (digest) => (blobs.add(digest), this.#library.document(objects, digest)),
-      );
-      for (const { digest } of variants.flatMap(({ layers }) => layers)) blobs.add(digest);
-    }
+    const read: ReadDocument = (digest) => {
+      blobs.add(digest);
+      return this.#library.document(objects, digest);
+    };
+    for (const { key, value } of entries.filter((entry) => entry.value.name !== ''))
+      for (const architecture of value.architectures) {
+        const { variants } = await variantsOf(key, [architecture], read).catch((error: unknown) =>
+          isFault(error, errors.imageNotFound.code) ? { variants: [] } : Promise.reject(error),
+        );
+        for (const { digest } of variants.flatMap(({ layers }) => layers)) blobs.add(digest);
+      }
     return blobs;
   }
 }
