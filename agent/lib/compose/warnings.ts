@@ -21,6 +21,7 @@ export const WARNINGS = {
   unusedRename: 'mistake',
   cronPattern: 'mistake',
   inactiveSchedule: 'mistake',
+  unreadJobLabel: 'mistake',
   ignoredFailure: 'mistake',
   portsWithoutNetwork: 'mistake',
   missingPath: 'mistake',

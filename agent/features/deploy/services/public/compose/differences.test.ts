@@ -11,6 +11,8 @@ import { mountsOf } from '#agent/platform/workloads/container-mounts.ts';
 import { containerGrants } from '#agent/platform/workloads/container-spec.ts';
 import { read, web } from '#test/kit/compose-files.ts';
 
+const JOB_LABEL = "labels: {ofelia.job-exec.dump.schedule: '@daily'}";
+
 test.each([
   ['cpu_quota: 50000', { cpus: 0.5 }],
   ['memswap_limit: -1', { memoryWithSwapBytes: -1 }],
@@ -39,13 +41,19 @@ test.each([
   ['logging: {driver: syslog}', 'the log driver syslog'],
   ["tmpfs: ['/t:ro']", 'tmpfs options ro'],
   ['labels: [traefik.enable=true]', 'no client would reach'],
-  ["labels: {ofelia.job-exec.dump.schedule: '@daily'}", 'nothing would act on the label'],
+  [`${JOB_LABEL}\n  cron: {image: c, volumes: ['/run/docker.sock:/s']}`, 'nothing would act on the label'],
   ['networks: {default: {ipv4_address: 10.9.0.2}}\n  b: {image: b, dns: 10.9.0.2}', 'the ipv4_address of web'],
   ['scale: 2\n    ports: [8080:80]', 'only one container can have a port'],
   ['scale: 1000000000', 'at most 32 containers'],
 ])('%s is refused, unless an earlier release has deployed it', (line, text) => {
   expect(read(web(line))).toMatchObject({ app: undefined, errors: [expect.stringContaining(text)] });
   expect(read(web(line), {}, { findings: new Findings({ isStored: true }) }).app).toBeDefined();
+});
+
+test("a job's label that no container of the project could read causes a warning at every deployment", () => {
+  const findings = new Findings();
+  expect(read(web(JOB_LABEL), {}, { findings }).app).toBeDefined();
+  expect(findings.warnings.filter(isRepeated)).toMatchObject([{ kind: 'unreadJobLabel' }]);
 });
 
 test('only mistakes are repeated for a deployed app', () => {

@@ -15,6 +15,7 @@ const JOB_LABEL = /^(?:(?:ofelia|chadburn)\.job-|docker-volume-backup\.)/;
 const LOCAL_LOG_DRIVERS = ['', 'json-file', 'local', 'journald', 'none'];
 
 export function checkDockerReliance(draft: Draft, service: Field): void {
+  checkJobLabels(draft, service);
   checkLabels(draft, service);
   checkAddresses(draft, service);
   const driver = child(service, 'logging', 'driver');
@@ -26,15 +27,25 @@ export function checkDockerReliance(draft: Draft, service: Field): void {
     );
 }
 
+/**
+ * Refuses such a label if a container of the project has Docker's socket, and so could read it. Otherwise it may be left
+ * over, and causes a warning.
+ */
+function checkJobLabels({ findings, project }: Draft, service: Field): void {
+  const job = entriesOf(child(service, 'labels')).find(([label]) => JOB_LABEL.test(label));
+  if (job === undefined) return;
+  const hasReader = entriesOf(child(project.model, 'services'))
+    .flatMap(([, other]) => itemsOf(child(other, 'volumes')))
+    .some((mount) => textOf(child(mount, 'source')).endsWith('/docker.sock'));
+  findings.warn(
+    hasReader ? 'labelsForDocker' : 'unreadJobLabel',
+    job[1].at,
+    `nothing would act on the label ${job[0]}, because roboNet runs no Docker daemon; remove it, and use a schedule or \`robonet backup\``,
+  );
+}
+
 function checkLabels({ findings }: Draft, service: Field): void {
   const labels = entriesOf(child(service, 'labels'));
-  const job = labels.find(([label]) => JOB_LABEL.test(label));
-  if (job !== undefined)
-    findings.warn(
-      'labelsForDocker',
-      job[1].at,
-      `nothing would act on the label ${job[0]}, because roboNet runs no Docker daemon; remove it, and use a schedule or \`robonet backup\``,
-    );
   const isRouteOff = textOf(child(service, 'labels', 'traefik.enable')) === 'false';
   const routeLabel = isRouteOff ? undefined : labels.find(([label]) => ROUTE_LABEL.test(label))?.[1];
   const route = routeLabel ?? child(service, 'environment', 'VIRTUAL_HOST');
