@@ -36,7 +36,7 @@ const meshEventCodes: ReadonlyMap<string, string> = new Map([
   ['LEDGER_DISCARDED', 'uncommitted log entries were discarded; no client had been told that they were committed'],
   ['CONSENSUS_REFUSED', 'a voter sent an invalid log message, which was ignored'],
   ['COMMAND_FORWARDED', 'this leader ran a command forwarded by another member'],
-  ['COMMAND_REQUESTED', 'a request needs the approval of other voters; see `robonet requests`'],
+  ['COMMAND_REQUESTED', 'a request needs the approval of the voters; see `robonet requests`'],
   [
     'APPROVAL_WANTED',
     'a request needs manual approval on this node; the event says why the automatic check could not decide',

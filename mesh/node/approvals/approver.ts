@@ -357,8 +357,12 @@ export class Approver {
       );
     const { request, order, decided } = effect.state;
     const by = aidText(request.initiator);
+    // The agent may approve such a write by a standing rule, and learns of it from the event.
+    const isUndecidedWrite =
+      effect.kind === 'requested' && order.operation === 'store-write' && !this.#deps.requests.isPersonal(request.id);
     // A sole voter's commands and a member's commands about itself are reported through their effects.
-    if (mesh.electorate.voters.length === 1 || operationOf(order.operation)?.own === true) return;
+    if ((mesh.electorate.voters.length === 1 && !isUndecidedWrite) || operationOf(order.operation)?.own === true)
+      return;
     const data = { request: hex(request.id), operation: order.operation };
     const signers = signersOf(mesh.approvals, effect.state);
     const signed = signers.length === 0 ? '' : `, signed by ${signers.join(', ')}`;
