@@ -165,7 +165,7 @@ export function workloadCases({ startAgent, sleep, isReached }: Subject): Record
       assert.deepEqual(await manager().adopt(), ['shop']);
       await ready();
       await write('sick', '');
-      await until(({ unready }) => unready === 'container web is unhealthy');
+      await until(({ unready }) => unready === 'container web is unhealthy: its health check exited with code 1');
       await manager().stopFailing('shop');
       const { version, containers } = await manager().inspect('shop');
       assert.deepEqual([version, ...containers.map(({ state }) => state)], [PARTLY_STOPPED, 'running', 'waiting']);

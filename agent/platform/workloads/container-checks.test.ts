@@ -52,6 +52,17 @@ function checkedContainer(folder) {
     setImmediate(checks.health('db', '7', { timeoutMs: 1_000, intervalMs: 0, startPeriodMs: 0, retries: 1 }));
 }
 
+test('a failed check is logged once, when its container becomes unhealthy', async () => {
+  runInTurn.mockReset().mockResolvedValueOnce('').mockRejectedValue(new Error('failed'));
+  const look = checkedContainer({
+    script: (...words) => words,
+    read: (name) => ({ 'db.failed-check': 'no\n7' })[name],
+  });
+  for (let round = 0; round < 5; round += 1) await look();
+  const logged = runInTurn.mock.calls.filter(([command]) => command.includes('log_check'));
+  expect(logged).toEqual([[['db.sh', 'log_check', 'exited with code 7']]]);
+});
+
 test('a check that never returns has failed', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => vi.useRealTimers());

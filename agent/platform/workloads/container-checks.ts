@@ -29,6 +29,9 @@ const SHARED_DNS_MS = MINUTE;
 const COMMANDS_MAX = 3;
 const SHELL_MS_MAX = 60 * SECOND;
 
+/** The exit code of `timeout`. */
+const TIMED_OUT = '124';
+
 const RESPONSE_BYTES = 1_500;
 const CHECKS = ['bash', '-c', CHECKS_SCRIPT, 'bash'];
 
@@ -88,13 +91,23 @@ export class ContainerChecks {
    * Podman decides whenever that fails.
    */
   health(container: string, pid: string, timing: Timing): State {
-    return this.#poll(`health of ${container}`, pid, timing, async (progress) => {
+    const check = async (progress: Progress): Promise<boolean> => {
       if (progress.state === 'healthy' && progress.failures === 0) {
         progress.direct ??= await this.#prepareDirect(container, timing).catch(() => null);
         if (progress.direct !== null && (await succeeds(progress.direct))) return true;
       }
       return succeeds([...CHECKS, 'silently', ...this.#folder.script(`${container}.sh`, 'check')]);
-    });
+    };
+    const log = (): void =>
+      void succeeds(this.#folder.script(`${container}.sh`, 'log_check', this.failureOf(container)));
+    return this.#poll(`health of ${container}`, pid, timing, check, log);
+  }
+
+  /** Describes how a container's last failed check ended. Its command and output are private, and go only to the log. */
+  failureOf(container: string): string {
+    const code = this.#folder.read(`${container}.failed-check`)?.split('\n').at(-1);
+    if (code === undefined) return 'failed';
+    return code === TIMED_OUT ? 'timed out' : `exited with code ${code}`;
   }
 
   /**
@@ -169,7 +182,13 @@ export class ContainerChecks {
    * Starts a check if it is due, and returns the current state. A check that throws has failed. A timeout while an
    * image loads, or a failure while the service is paused, does not count.
    */
-  #poll(key: string, instance: string, timing: Timing, check: (progress: Progress) => Promise<boolean>): State {
+  #poll(
+    key: string,
+    instance: string,
+    timing: Timing,
+    check: (progress: Progress) => Promise<boolean>,
+    onUnhealthy?: () => void,
+  ): State {
     const now = systemClock.mono();
     const known = this.#progress.get(key);
     const progress: Progress =
@@ -191,7 +210,9 @@ export class ContainerChecks {
       if (hasPassed || progress.failures >= timing.retries) progress.state = hasPassed ? 'healthy' : 'unhealthy';
       const delayMs = progress.state === 'healthy' ? timing.intervalMs : Math.min(timing.intervalMs, FIRST_CHECKS_MS);
       progress.dueAt = systemClock.mono() + delayMs;
-      if (progress.state !== before) this.#host.onChange(this.#service);
+      if (progress.state === before) return;
+      if (progress.state === 'unhealthy') onUnhealthy?.();
+      this.#host.onChange(this.#service);
     };
     const { promise: result, resolve } = Promise.withResolvers<boolean>();
     const deadline = systemClock.after(COMMANDS_MAX * timing.timeoutMs + SHELL_MS_MAX, () => resolve(false)).unref();

@@ -8,8 +8,9 @@ import { networkFiles } from './container-files.ts';
 import { portGroupOf } from './container-firewall.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { listedNames } from './container-names.ts';
-import { networkScript } from './container-network.ts';
+import { bridgeTrafficTableOf, networkScript, trafficTableOf } from './container-network.ts';
 import { routesOf } from './container-peers.ts';
+import { pauseRulesOf } from './outside-traffic.ts';
 import { rulesOf } from './port-hold.ts';
 
 /** The containers of the service `app`, by the last byte of their addresses. */
@@ -144,6 +145,41 @@ test("an update holds the relay's connections, but not the agent's probes", () =
   const from = (source) => `perl -MIO::Socket::INET -e '${CLIENT}' 10.89.0.2:80 ${source}`;
   const script = `${from('127.19.0.1')}; nft '${hold}'; ${from('127.19.0.1')}; ${from('10.89.0.1')}`;
   expect(onNode({ isShared: true }, script)).toEqual(['10.89.0.2', 'no', '10.89.0.2']);
+});
+
+test("the hold of a group keeps clients from its containers, but not from the app's others", () => {
+  const published = [{ protocol: 'tcp', port: 8001 }];
+  const hold = rulesOf('app', { connections: 'all', published }, [], '10.89.0.1', ['10.89.0.3']);
+  const publish = `table ip ports { chain ports { type nat hook prerouting priority -100;
+    tcp dport 8001 dnat to 10.89.0.2:80; tcp dport 8002 dnat to 10.89.0.3:80; }; }`;
+  const relayed = (address) => `perl -MIO::Socket::INET -e '${CLIENT}' ${address}:80 127.19.0.1`;
+  const script = `nft '${publish}'; get lan 192.0.2.1:8001; nft '${hold}'
+    get lan 192.0.2.1:8001; get lan 192.0.2.1:8002; ${relayed('10.89.0.2')}; ${relayed('10.89.0.3')}`;
+  expect(onNode({ isShared: true }, script)).toEqual(['10.89.0.2', 'no', '10.89.0.3', 'no', '10.89.0.3']);
+});
+
+test("the hold of a group lets another app's containers reach only those outside the group", () => {
+  const network = { isShared: true, peers: [peerAt({ address: '10.89.1.2' })] };
+  const getWithOpen = (address) =>
+    `nft '${rulesOf('other', { connections: 'all', published: [] }, [], '10.89.1.1', [address])}'; get web ${virtual}:80`;
+  expect(onNode(network, `${getWithOpen('10.89.1.2')}; ${getWithOpen('10.89.1.3')}`)).toEqual(['10.89.1.2', 'no']);
+});
+
+test("a group's trial pauses and counts the data that crosses its boundary, and no other", () => {
+  const folder = { read: (name) => ({ bridge: 'podman0', gateway: '10.89.0.1' })[name] };
+  const tables = [trafficTableOf('app'), bridgeTrafficTableOf('app')];
+  const lists = tables.map((table) => `nft "list counter ${table} $1"`).join('; ');
+  const script = `counted() { if { ${lists}; } | grep -q 'packets [1-9]'; then echo $1; else echo none; fi; }
+    data() { inside $1 perl -MIO::Socket::INET -e 'alarm 1; $SIG{ALRM} = sub { print "no\\n"; exit }; ${CLIENT}' $2; }
+    nft '${pauseRulesOf('app', folder, [NUMBERS.db])}'
+    data web 10.89.0.4:80; data db 192.0.2.2:80; data db 10.89.0.1:80; counted exchanged
+    data web 192.0.2.2:80; counted exchanged; counted with_others
+    data web 10.89.0.3:80; data db 10.89.0.2:80; counted with_others`;
+  expect(onNode({}, script)).toEqual([
+    ...['10.89.0.4', '192.0.2.2', '10.89.0.1', 'none'],
+    ...['no', 'exchanged', 'none'],
+    ...['no', 'no', 'with_others'],
+  ]);
 });
 
 test('rules that no longer apply are removed', () => {

@@ -158,7 +158,8 @@ export class ContainerMonitor {
     const pids = inState('running', 'healthy')
       .filter((each) => lasting.includes(each))
       .map(({ name }) => ({ name, pid: this.#pidOf(name) }));
-    const ofContainer = unready && `container ${unready.name} is ${unready.state}`;
+    const cause = unready?.state === 'unhealthy' ? `: its health check ${this.#checks.failureOf(unready.name)}` : '';
+    const ofContainer = unready && `container ${unready.name} is ${unready.state}${cause}`;
     return {
       version: !isStarting && (isUnfinished || wasStopped) ? PARTLY_STOPPED : version,
       pid: down.length === 0 ? Number(parent['ExecMainPID']) + restarts : 0,

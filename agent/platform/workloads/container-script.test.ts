@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { ContainerChecks } from './container-checks.ts';
+import { ServiceFolder } from './container-folder.ts';
 import { CONTAINER_SCRIPT, FENCE } from './shell/scripts.ts';
 
 const [, never] = /^never=(\d+)/m.exec(FENCE);
@@ -76,4 +78,27 @@ test.each([
   for (const action of [...earlier, 'exited'])
     spawnSync('sh', ['-c', definitions + CONTAINER_SCRIPT, 'sh', action], { env });
   expect(readFileSync(join(folder, 'log'), 'utf8').includes('container inspect')).toBe(expected);
+});
+
+test("a failed health check's command, result and output become one entry of the service's log", () => {
+  const folder = mkdtempSync(join(tmpdir(), 'container-script-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const run = (check, ...words) => {
+    const definitions = `FOLDER=${folder} NAME=web LOG_TAG=shop CHECK_TEXT='curl -f localhost'
+      run_check() { ${check}; }; logger() { cat; }\n`;
+    return spawnSync('sh', ['-c', definitions + CONTAINER_SCRIPT, 'sh', ...words], { encoding: 'utf8' });
+  };
+  expect(run('printf 200', 'check')).toMatchObject({ status: 0, stdout: '' });
+  const failing = 'seq 100000; echo CONTAINER_TAG=other; printf "refused 7" >&2; return 22';
+  expect(run(failing, 'check')).toMatchObject({ status: 22, stdout: '', stderr: '' });
+  const checks = new ContainerChecks('shop', new ServiceFolder(folder), {});
+  expect(run(':', 'log_check', checks.failureOf('web')).stdout.trim().split('\n')).toEqual([
+    'CONTAINER_TAG=shop',
+    'PRIORITY=4',
+    expect.stringMatching(
+      /^MESSAGE=container web .* check \(curl -f localhost\) exited with code 22, .* 100000 CONTAINER_TAG=other refused 7$/,
+    ),
+  ]);
+  run('return 124', 'check');
+  expect(run(':', 'log_check', checks.failureOf('web')).stdout).toContain('timed out, and printed: nothing');
 });

@@ -132,6 +132,11 @@ const pauseOf = (
 }
 `;
 
+/** Returns all rules that pause a service's traffic. `others` has the last bytes of the addresses outside the group. */
+export const pauseRulesOf = (service: string, folder: Pick<ServiceFolder, 'read'>, others: readonly number[]): string =>
+  pauseOf(trafficTableOf(service), folder.read('bridge') ?? '', others) +
+  (others.length === 0 ? '' : bridgePauseOf(bridgeTrafficTableOf(service), folder.read('gateway'), others));
+
 /** The added rules count the clients that come through this node's proxy or relay, or from one of its programs. */
 const resumptionOf = (table: string): string => `flush chain ${table} paused
 add rule ${table} output oifname @bridges fib saddr type local ct status dnat jump received
@@ -159,9 +164,7 @@ class NftablesTraffic implements OutsideTraffic {
       const numbers = hostNumbersOf(others?.all ?? {}, folder.readPlan());
       const hosts = (others?.names ?? []).flatMap((name) => numbers.get(name) ?? []);
       const table = bridgeTrafficTableOf(service);
-      const rules =
-        pauseOf(trafficTableOf(service), folder.read('bridge') ?? '', hosts) +
-        (hosts.length === 0 ? '' : bridgePauseOf(table, folder.read('gateway'), hosts));
+      const rules = pauseRulesOf(service, folder, hosts);
       writeFileSync(this.#markerOf(service), 'paused');
       await runAsRoot({ script: `${IF_TABLE_EXISTS}; nft "$3"`, words: [table, removalOf(table), rules] });
     });

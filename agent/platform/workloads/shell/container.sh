@@ -203,6 +203,25 @@ on_created() {
   exit 0
 }
 
+# Runs the health check, and exits with its code. After a failure, NAME.failed-check has the end of the check's output,
+# and then a line with the code.
+on_check() {
+  exec >/dev/null 2>&1
+  result=$({ run_check && printf '\n0' || printf '\n%s' $?; } 2>&1 | tail -c 8192 | tail -n 11)
+  code=${result##*[!0-9]}
+  [ "$code" = 0 ] || printf '%s\n' "$result" >"$NAME.failed-check" || true
+  exit "$code"
+}
+
+# log_check RESULT: adds the last failed check to the service's log, which only an admin reads unmasked. A line break
+# would begin another field of the entry.
+on_log_check() {
+  output=$(sed '$d' "$NAME.failed-check" 2>/dev/null || true)
+  message="container $NAME is unhealthy: its health check ($CHECK_TEXT) $1, and printed: ${output:-nothing}"
+  printf 'CONTAINER_TAG=%s\nPRIORITY=4\nMESSAGE=%s\n' "$LOG_TAG" "$(printf %s "$message" | tr '\n' ' ')" |
+    logger --journald
+}
+
 on_peers() { renew_peers; }
 
 on_resolv() { renew_resolv; }

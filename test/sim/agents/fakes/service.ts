@@ -7,6 +7,7 @@ import type { JobState } from '#agent/platform/workloads/containers.ts';
 import { FakeProcess, type ProcessHost } from './process.ts';
 import type { Program } from './programs.ts';
 
+const FAILED_CHECK = 'unhealthy: its health check exited with code 1';
 const LAUNCH_MS = 300;
 const MEMORY_BYTES = 20 * 1024 ** 2;
 
@@ -115,7 +116,9 @@ export class FakeService<Running extends Program> {
         notListening: inState('running', 'healthy')
           .filter(({ program, spec }) => program?.httpStatus === null && spec?.network !== 'host')
           .map(({ name }) => ({ name, why: `container ${name} does not listen` })),
-        unready: ofStarter ?? (unready && `container ${unready.name} is ${unready.state()}`),
+        unready:
+          ofStarter ??
+          (unready && `container ${unready.name} is ${unready.state().replace('unhealthy', FAILED_CHECK)}`),
       }),
     };
   }
