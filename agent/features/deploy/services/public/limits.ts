@@ -117,8 +117,8 @@ export const SERVICE_LIMITS = {
    */
   trialUptimeMs: 10 * SECOND,
   /**
-   * How long one container may keep exiting in an update of several containers, for example while it waits for its
-   * database.
+   * How long one container may keep exiting in an update of several containers, after the others have become
+   * ready.
    */
   trialExitsMs: 12 * SECOND,
   /**

@@ -31,6 +31,10 @@ export class Trial {
   /** True if, at the last observation, an exit would have been attributed to another container still starting. */
   #wasAwaitingOthers = true;
   #firstExit: { readonly at: number; readonly text: string } | undefined;
+  /** The containers that were seen between an exit and their restart. */
+  readonly #restarted = new Set<string>();
+  /** The last time at which a container that had not exited may still have been preparing, as by a migration. */
+  #preparingAt = -Infinity;
   #ready: { readonly since: number; readonly restarts: number } | undefined;
   /** When the version will have stayed ready for long enough. Infinity while it is not ready. */
   #steadyAt = Infinity;
@@ -61,6 +65,8 @@ export class Trial {
     const wasMissed = !isDown && exits > this.#seenExits;
     this.#seenExits = Math.max(this.#seenExits, exits);
     const isAtFault = !this.#wasAwaitingOthers || this.#failedByItself(running);
+    for (const { name, state } of containers) if (state === 'restarting') this.#restarted.add(name);
+    if (this.#mayBePreparing(running)) this.#preparingAt = now;
     this.#wasAwaitingOthers = this.#mayAwaitOthers(running, now);
     if (wasMissed && this.canRestore && exits >= exitsMax && isAtFault)
       return { state: 'failed', detail: describeExit(exit) };
@@ -133,7 +139,22 @@ export class Trial {
       containers.some(({ name, state }) => name === this.#changed[0] && state === 'restarting');
     if (containers.length === 1) return false;
     const isAnotherStarting = containers.some(({ state }) => state === 'starting');
-    return isAnotherStarting || (!isOnlyChange && now - (this.#firstExit?.at ?? now) < LIMITS.trialExitsMs);
+    const since = Math.max(this.#firstExit?.at ?? now, this.#preparingAt);
+    return isAnotherStarting || (!isOnlyChange && now - since < LIMITS.trialExitsMs);
+  }
+
+  /**
+   * Whether a container that has not exited is still starting, or is a changed dependency of the one that has exited and
+   * has not shown by a check or a port that it is ready.
+   */
+  #mayBePreparing({ containers = [], notListening = [], exit }: ProcessState): boolean {
+    const needed = Object.keys(this.#spec.containers?.[exit?.container ?? '']?.dependsOn ?? {});
+    const listens = (name: string): boolean => this.#hasPorts(name) && !notListening.some((each) => each.name === name);
+    return containers.some(({ name, state }) => {
+      if (name === exit?.container || this.#restarted.has(name)) return false;
+      const isUnproven = state === 'unhealthy' || (state === 'running' && !listens(name));
+      return state === 'starting' || (isUnproven && needed.includes(name) && this.#changed.includes(name));
+    });
   }
 
   /**

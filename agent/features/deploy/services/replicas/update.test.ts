@@ -236,6 +236,25 @@ test('a container may exit for a while if its database restarts too', () => {
   expect(verdicts(specOf('web:2', 'db:2'))).toEqual(['waiting', 'waiting', 'failed']);
 });
 
+test.each([
+  ['has no health check', ['running', 'running', 'running'], ['waiting', 'waiting', 'waiting']],
+  ['passes its check late', ['starting', 'unhealthy', 'healthy'], ['waiting', 'waiting', 'waiting']],
+  ['has been healthy for a while', ['healthy', 'healthy', 'healthy'], ['waiting', 'failed', 'failed']],
+  ['keeps exiting too', ['restarting', 'running', 'running'], ['waiting', 'failed', 'failed']],
+])('a container that keeps exiting while its new database %s', (_, states, expected) => {
+  const { containers } = specOf('web:2', 'db:2');
+  const spec = serviceSpec.parse({
+    containers: { ...containers, web: { ...containers.web, dependsOn: { db: 'started' } } },
+  });
+  const trial = new Trial(spec, OLD.spec, 0);
+  const verdicts = [0, 60_000, 62_000].map((now, look) => {
+    const down = { ...stateOf('restarting', look), exit: { container: 'web', kind: 'exited', code: 1 } };
+    down.containers[1].state = states[look];
+    return trial.observe(down, null, now).state;
+  });
+  expect(verdicts).toEqual(expected);
+});
+
 test('a rejected version is replaced on its node, even if that node accepts no new replicas', () => {
   const replicas = [
     { node: 'a', version: 'new', standing: 'up', condition: 'looping', rejection: { reason: 'it exited' } },
