@@ -21,6 +21,8 @@ import { CONTROL_PORT, isInterruption, isRemarkable, probeOf, type Response, res
 
 const [first, last = first] = (process.env.ROBONET_COMPOSE_SEEDS ?? '1-3').split('-').map(Number);
 const AT_ONCE = Number(process.env.ROBONET_COMPOSE_AT_ONCE ?? 10);
+/** How long the owner follows a broken update before correcting the file. */
+const PATIENCE_SECONDS = 75;
 /** How long a check fails, and how long the effects of an exit are watched. */
 const WATCH_MS = 30_000;
 /** How long the containers are watched after an event has ended. */
@@ -55,8 +57,12 @@ const lan = useLan(
   },
 );
 
-async function up(system, { project, fileWith }, versions) {
-  const running = sh(system.host, `cd /srv/${project}; cat >compose.yaml; ${system.up} 2>&1`, fileWith(versions));
+async function up(system, { project, fileWith }, versions, prefix = '') {
+  const running = sh(
+    system.host,
+    `cd /srv/${project}; cat >compose.yaml; ${prefix}${system.up} 2>&1`,
+    fileWith(versions),
+  );
   save(`${system.host}-up.log`, `${project} ${JSON.stringify(versions)}\n${await running.catch(String)}`);
   return running;
 }
@@ -73,7 +79,9 @@ async function stateOf(system, scenarios) {
   const responses = responsesOf(await sh(system.client, probeAll(system, scenarios)));
   return scenarios.map(({ project, ports }) => ({
     starts: CONTAINERS.map((name) => new RegExp(`(\\d+) ${stateFolderOf(project, name)}/`).exec(counts)?.[1]),
-    answering: CONTAINERS.filter((name) => responses.some(({ port, status }) => port === ports.get(name) && status === 200)),
+    answering: CONTAINERS.filter((name) =>
+      responses.some(({ port, status }) => port === ports.get(name) && status === 200),
+    ),
   }));
 }
 
@@ -121,7 +129,9 @@ async function perform(system, scenario, step) {
   else {
     // Docker accepts the broken version, and roboNet does not. The owner then corrects the file.
     if (kind === 'broken edit')
-      await up(system, scenario, { ...versions, [container]: 'broken' }).catch(() => undefined);
+      await up(system, scenario, { ...versions, [container]: 'broken' }, `timeout ${PATIENCE_SECONDS} `).catch(
+        () => undefined,
+      );
     await up(system, scenario, versions).catch((error) =>
       expect.soft(error.message, `seed ${scenario.seed}: \`${system.up}\` after the ${kind} of ${container}`).toBe(''),
     );
@@ -144,6 +154,17 @@ function expectSame(ours, docker, exempt, title) {
 
 const describeEvent = ({ kind, container, code }) => `${kind}${kind === 'exit' ? ` ${code}` : ''} of ${container}`;
 
+/**
+ * Returns the container that exited soon after its edit, if Docker has left it stopped. roboNet then brings back the
+ * earlier version, as docs/reference/updates.md says, so that container is not compared.
+ */
+function undoneOf(events, dockerAnswering) {
+  const [edit, exit] = ['edit', 'exit'].map((wanted) => events.findIndex(({ kind }) => kind === wanted));
+  const { container } = events[exit] ?? {};
+  const followsEdit = edit !== -1 && edit < exit && events[edit].container === container;
+  return followsEdit && !dockerAnswering.includes(container) ? [container] : [];
+}
+
 async function compareEvent(scenarios, step) {
   const [docker, ours] = await onBoth(async (system) => {
     const before = await stateOf(system, scenarios);
@@ -153,16 +174,23 @@ async function compareEvent(scenarios, step) {
     const after = await stateOf(system, scenarios);
     return scenarios.map((scenario, index) => effectsOf(scenario, before[index], after[index], responses));
   });
-  for (const [index, { seed, events, tiedTo }] of scenarios.entries()) {
+  for (const [index, { seed, project, events, tiedTo }] of scenarios.entries()) {
     const { kind, container } = events[step];
     const title = `seed ${seed}, after ${events
       .slice(0, step + 1)
       .map(describeEvent)
       .join(', ')}`;
     const isEdit = kind.endsWith('edit');
+    if (kind === 'failing check' && docker[index].answering.includes(container)) {
+      const check = `${container} is unhealthy: its health check (test ! -e /state/unhealthy) exited with code 1`;
+      expect.soft(await sh('a', `robonet service logs ${project}`), title).toContain(check);
+    }
     if (isEdit) expect(docker[index].restarted, title).toContain(container);
     // An update may hold or restart what the file ties to the change. It need not run a finished job again.
-    const exempt = isEdit ? { restarted: [...tiedTo(container), JOB], interrupted: tiedTo(container) } : {};
+    const undone = undoneOf(events.slice(0, step + 1), docker[index].answering);
+    const exempt = isEdit
+      ? { restarted: [...tiedTo(container), JOB], interrupted: tiedTo(container) }
+      : { restarted: undone, interrupted: undone, answering: undone };
     expectSame(ours[index], docker[index], exempt, title);
   }
 }
@@ -182,10 +210,11 @@ async function compareReboot(scenarios) {
     const running = before[0][index].answering;
     const withRunning = (names) => CONTAINERS.filter((name) => names.includes(name) || running.includes(name));
     const expected = { ...docker, restarted: withRunning(docker.restarted), answering: withRunning(docker.answering) };
+    const undone = undoneOf(scenario.events, running);
     expectSame(
       ours,
       expected,
-      {},
+      { restarted: undone, answering: undone },
       `seed ${scenario.seed}, after ${scenario.events.map(describeEvent).join(', ')}, reboot`,
     );
   }

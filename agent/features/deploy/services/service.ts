@@ -93,7 +93,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     devices: new LocalDevices(platform, hardware),
     replacedFolders: new ReplacedFolders(platform, records),
     diskStops: new DiskStops(platform, records),
-    finishedJobs: new FinishedJobs(platform, records),
+    finishedJobs: new FinishedJobs(platform, records, (name) => volumes.replicate(name)),
     appKeys: new AppKeys(platform, records),
     progress: new EventEmitter<{ change: [] }>().setMaxListeners(0),
   };

@@ -411,6 +411,14 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       keepUpdate: async (service, deployment, isCommitted = false) =>
         local.find(service)?.holder?.keepUpdate(deployment, isCommitted),
       failUpdate: async (service, hasReachedOthers) => local.holder(service).failUpdate(hasReachedOthers),
+      reopenUpdate: async (service, mark, deployment) => local.holder(service).reopenUpdate(mark, deployment),
+      sync: async (service) => {
+        await local.find(service)?.holder?.sync();
+      },
+      replicate: async (service) => {
+        const holder = local.find(service)?.holder;
+        return holder === undefined || holder.replicator.flushAll(await holder.sync());
+      },
       holdFolder: (service, name, snapshot) => local.holder(service).holdFolder(name, snapshot),
       folderOf: async (service, name) => local.holder(service).folderOf(name),
       attach: async (service, volumes) => {

@@ -159,7 +159,7 @@ export async function reportLateFailures({ api, clock }: Platform, { apps }: Rec
     if (!hasEndedAs('failed')) continue;
     const text = isPostponed
       ? `the postponed update of ${name} (${installed.images}) failed; \`robonet status\` has the cause`
-      : `the update of ${name} (${installed.images}) failed after clients had reached it, so the earlier version returned on the present data; \`robonet app rollback ${name} --with-data\` takes the data back too`;
+      : `the update of ${name} (${installed.images}) failed after clients had reached it, so the earlier version returned. If that keeps exiting on the present data, it gets its data from before the update, and the newer data is set aside; \`robonet status\` shows the result`;
     await api.call('alerts.notify', { source: 'auto-update', summary: text, severity: 'warning', key });
     await apps.put(name, {
       ...record,

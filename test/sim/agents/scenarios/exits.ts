@@ -1,6 +1,7 @@
 /** An exit with 0 is no failure of a job, what has finished stays finished, and an app that has exited is not healthy. */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { KEYS } from '#agent/features/deploy/services/records/records.ts';
 import { IMAGE } from '../app.ts';
 import { inject } from '../faults.ts';
 import { followFirstRemedy, problemsOf } from '../first-remedy.ts';
@@ -63,6 +64,18 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(await runsOf(world), 4);
   },
 
+  async 'a finished job does not run again when an update is undone after its trial'(world) {
+    await Owner.setUp(world, 1, 0);
+    const release = (RELEASE) =>
+      up(world, { load: JOB, web: { ...AFTER_JOB, restart: 'no', environment: { RELEASE } } });
+    await release('1');
+    await release('2');
+    const runs = await runsOf(world);
+    webOf(world).context.exit(1);
+    assert(await world.until(() => webOf(world)?.context.environment.RELEASE === '1'));
+    assert.equal(await runsOf(world), runs);
+  },
+
   async 'a finished job stays finished through a move and a failover'(world) {
     await Owner.setUp(world, 3, 0);
     await up(world, { load: JOB, web: AFTER_JOB });
@@ -74,6 +87,25 @@ export const scenarios: Record<string, Scenario> = {
     await inject(world, 'power-cut', target, 90_000);
     assert.equal(await runsOf(world), 1);
     assert.notEqual(holderOf(world), target);
+  },
+
+  async 'a job counts as finished in the mesh only once the standbys have its writes'(world) {
+    await Owner.setUp(world, 3, 0);
+    await up(world, { load: { ...COMMON, restart: 'no' }, web: WEB });
+    await sleep(20_000);
+    const holder = holderOf(world);
+    const { context } = holder.programs('shop').find((program) => !isWeb(program));
+    const isRecorded = () =>
+      holder.inAgent(({ node }) => node.store.local.get(`services/${KEYS.finishedJobs}shop`) !== undefined);
+    context.volumes.get('/data').write('loaded', 'all');
+    context.exit(0);
+    assert(await world.until(isRecorded, 20_000, 5));
+    void inject(world, 'power-cut', holder, 600_000);
+    await sleep(1_000);
+    assert(await world.until(() => webOf(world)));
+    await sleep(5_000);
+    const loaded = webOf(world).context.volumes.get('/data').read('loaded');
+    assert.deepEqual([loaded, holderOf(world).programs('shop').length], ['all', 1]);
   },
 
   async 'a server that exits with 0 during a shutdown starts at the next boot'(world) {

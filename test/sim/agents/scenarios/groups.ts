@@ -1,12 +1,15 @@
 /** An update concerns only the changed containers, and those that the file ties to them. */
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { IMAGE } from '../app.ts';
 import { visit } from '../browser.ts';
+import { filesOf } from '../fakes/volume-archives.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
-import { Owner } from '../owner.ts';
+import { BACKUP, Owner } from '../owner.ts';
 import { type Behaviour, SPOILT_FILE } from '../program.ts';
 import type { Scenario, World } from '../world.ts';
 
@@ -122,6 +125,36 @@ async function hasCompleteStandby(world: World): Promise<boolean> {
   return (await world.machines[0].api('volumes.list'))[0].pinned === null;
 }
 
+/** Adds a webhook as the receiver of alerts. Returns the list to which it appends each request's body. */
+async function receiveAlerts(world: World): Promise<string[]> {
+  const bodies: string[] = [];
+  createServer(async (request, response) => {
+    bodies.push(await text(request));
+    response.end();
+  }).listen(8080);
+  writeFileSync(`${SHARED_FOLDER}/alerts.yaml`, `receivers: [{webhook: "http://${world.main.host.address}:8080/"}]`);
+  await world.must(`alerts apply ${SHARED_FOLDER}/alerts.yaml`);
+  return bodies;
+}
+
+/** Lets an unattended update pass its trial, migrate its data, and then keep exiting. */
+async function failLate(world: World, canEarlierUseData: boolean): Promise<{ villa: Villa; alerts: string[] }> {
+  const villa = await new Villa(world).setUp(1);
+  const alerts = await receiveAlerts(world);
+  const earlier = villa.program('web').context.version;
+  await villa.owner.pushImage(WEB_IMAGE, 'leaks');
+  await world.must('auto-update app villa --min-age 0 --now --yes');
+  villa.volume('web').write(SPOILT_FILE, 'migrated');
+  for (let second = 0; second < 90; second += 1) {
+    const { context } = villa.program('web') ?? {};
+    const failsOnData = !canEarlierUseData && villa.state.includes('web');
+    if (context?.version !== earlier || failsOnData) context?.exit(1);
+    await sleep(1_000);
+  }
+  assert.equal(villa.program('web')?.context.version, earlier);
+  return { villa, alerts };
+}
+
 export const scenarios: Record<string, Scenario> = {
   async 'a failed migration is undone with its database, while an unchanged container serves and records'(world) {
     const villa = await new Villa(world).setUp(1);
@@ -136,6 +169,27 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(villa.state, '1');
     assert.equal(villa.program('recorder'), recorder);
     assert.equal(villa.interruptions, 0);
+  },
+
+  async 'a backup or an export during a trial has the group from before it, and the other volumes as they are'(world) {
+    const villa = await new Villa(world).setUp(1);
+    const exported = async (volume: string) => {
+      await world.must(`volume export villa/${volume} ${SHARED_FOLDER}/${volume}.tar`);
+      return filesOf(readFileSync(`${SHARED_FOLDER}/${volume}.tar`));
+    };
+    const { result } = await villa.beginMigration();
+    await sleep(10_000);
+    const { confirmed } = villa;
+    assert.equal((await exported('db')).get(SPOILT_FILE), undefined);
+    assert(Number((await exported('readings')).get('count')) >= confirmed);
+    assert(await villa.owner.backUp());
+    assert.equal(villa.state, '2 web db');
+    await result;
+    villa.mayRewind = true;
+    await world.must(`backup restore --from ${BACKUP} --volume villa --yes`);
+    await sleep(10_000);
+    assert.equal(villa.state, '1');
+    assert(Number(villa.volume('recorder').read('count')) >= confirmed);
   },
 
   async 'a power cut during a trial undoes only the volumes of its group'(world) {
@@ -226,6 +280,7 @@ export const scenarios: Record<string, Scenario> = {
     const villa = await new Villa(world).setUp(1);
     const recorder = villa.program('recorder');
     const first = villa.program('web');
+    const alerts = await receiveAlerts(world);
     await villa.owner.pushImage(WEB_IMAGE, 'broken');
     const update = world.robonet('auto-update app villa --min-age 0 --now --yes');
     assert(await world.until(() => ![first, undefined].includes(villa.program('web')), 60_000, 50));
@@ -240,5 +295,29 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(setAside.volumes.get('web').get(SPOILT_FILE), 'fetched');
     await sleep(10_000);
     assert.match(await status(world), /was undone[^]*set aside/);
+    assert(await world.until(() => alerts.some((body) => /update of villa .*was undone.*set aside/.test(body))));
+  },
+
+  async 'a sole voter approves the permit of a schedule at once, and leaves no request open'(world) {
+    await new Villa(world).setUp(1);
+    for (const cron of ['0 4 * * *', '0 5 * * *']) {
+      await world.must(['auto-update', 'app', 'villa', '--cron', cron, '--now', '--yes']);
+      const approvals = await world.machines[0].inAgent(({ node }) => node.status().approvals);
+      assert(approvals.every(({ phase }) => phase !== 'open'));
+    }
+  },
+
+  async 'after an unattended update has failed late, the earlier version keeps the newer data if it runs on it'(world) {
+    const { villa } = await failLate(world, true);
+    assert.equal(villa.state, '1 web');
+  },
+
+  async 'after an unattended update has failed late, an earlier version that keeps exiting gets its own data'(world) {
+    const { villa, alerts } = await failLate(world, false);
+    assert.equal(villa.state, '1');
+    const setAside = world.machines[0].disk.stored('villa').find(({ name }) => name.endsWith('-unreplicated'));
+    assert.equal(setAside.volumes.get('web').get(SPOILT_FILE), 'migrated');
+    assert(await world.until(() => alerts.some((body) => body.includes('failed after clients had reached it'))));
+    assert.match(await status(world), /was undone[^]*unless the earlier version keeps exiting/);
   },
 };

@@ -94,6 +94,18 @@ export class VolumeLink {
     return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
   }
 
+  /** Calls `Volumes.sync` if the service's replica on this node has replicated volumes. */
+  async sync(name: string): Promise<void> {
+    const set = this.setOf(name);
+    if (this.#volumes?.versionsOf(set) !== undefined) await this.#volumes.sync(set);
+  }
+
+  /** Calls `Volumes.replicate`. Returns true for a service without replicated volumes. */
+  async replicate(name: string): Promise<boolean> {
+    await this.connect();
+    return this.#volumes?.versionsOf(name) === undefined || this.#volumes.replicate(name);
+  }
+
   keptUpdateOf(set: string): KeptUpdate | undefined {
     return this.#volumes?.versionsOf(set)?.kept;
   }

@@ -65,7 +65,11 @@ export async function recordOutcome(
   const { failed, failure, rejection } = records.placementOf(name);
   const fallback = failed.includes(last.version) ? fallbackOf(parts, name) : undefined;
   if (fallback !== undefined) {
-    const ofData = `; its data stays as it is, unless you run \`robonet app rollback ${name} --with-data\``;
+    const exception =
+      last.isUnattended === true
+        ? 'the earlier version keeps exiting on it'
+        : `you run \`robonet app rollback ${name} --with-data\``;
+    const ofData = `; its data stays as it is, unless ${exception}`;
     const cause = failure?.version === last.version ? ` (${failure.reason})` : '';
     const lateReason = `it kept failing${cause}${hasVolumes(fallback.spec) ? ofData : ''}`;
     const reason = rejection?.version === last.version ? rejection.reason : lateReason;

@@ -12,7 +12,7 @@ const spec = serviceSpec.parse({
 const SHOP = { name: 'shop', version: 'v1', spec };
 
 /** Returns a node on which the app was created at revision 5. `startAgent` keeps its disk and its store. */
-function node(copy?) {
+function node(copy?, replicate = async () => true) {
   const state = { file: undefined, definitions: new Map([['shop', { created: 5, value: { spec } }]]), publish: null };
   const copies = { local: { get: () => copy && { value: copy }, list: () => ({ entries: [] }) }, put: vi.fn() };
   const file = { readJson: () => ({ value: state.file }), writeJson: (json) => Object.assign(state, { file: json }) };
@@ -22,8 +22,12 @@ function node(copy?) {
     members: { self: () => ({}) },
     loop: (_name, _options, publish) => Object.assign(state, { publish, wake: vi.fn() }),
   };
-  const records = { definitions: { local: state.definitions }, placementOf: () => ({ replicas: [{ version: 'v2' }] }) };
-  return { state, copies, startAgent: () => new FinishedJobs(platform, records) };
+  const records = {
+    deploymentsOf: () => ({}),
+    definitions: { local: state.definitions },
+    placementOf: () => ({ replicas: [{ version: 'v2' }] }),
+  };
+  return { state, copies, startAgent: () => new FinishedJobs(platform, records, replicate) };
 }
 
 test('a finished job is known after a boot without the store, but not for another version or a later app', () => {
@@ -46,4 +50,18 @@ test("a node that was away does not overwrite the record of the app's present ve
   startAgent().record(SHOP, ['load']);
   await state.publish();
   expect(copies.put).not.toHaveBeenCalled();
+});
+
+test("the store gets the record only once the standbys have the job's writes", async () => {
+  const replicate = vi
+    .fn()
+    .mockResolvedValueOnce(false)
+    .mockRejectedValueOnce(new Error('busy'))
+    .mockResolvedValue(true);
+  const { state, copies, startAgent } = node(undefined, replicate);
+  startAgent().record(SHOP, ['load']);
+  for (const puts of [0, 0, 1]) {
+    await state.publish();
+    expect(copies.put).toHaveBeenCalledTimes(puts);
+  }
 });

@@ -11,7 +11,8 @@ import { type FeatureStore, ignoreLostQuorum } from '#agent/platform/store/store
 import { mustKeepRunning } from '#agent/platform/workloads/container-spec.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { isGlobal } from '../public/versions.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isGlobal, versionOf } from '../public/versions.ts';
 import { type Assignment, KEYS, type Records } from './records.ts';
 
 const finishedJobs = z.object({
@@ -25,7 +26,14 @@ type Jobs = z.infer<typeof finishedJobs>;
 const ownRecord = z.object({ jobs: finishedJobs, isPublished: z.boolean() });
 type OwnRecord = z.infer<typeof ownRecord>;
 
+/** Sends an app's writes to its standbys. Resolves to false if one that could take over still lacks them. */
+type Replicate = (name: string) => Promise<boolean>;
+
+/** Returns the containers of a version that are the same in another one. */
+type KeptFrom = (other: ServiceSpec) => readonly string[];
+
 export class FinishedJobs {
+  readonly #replicate: Replicate;
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #file: StateFile;
@@ -36,7 +44,8 @@ export class FinishedJobs {
   /** The apps whose replica has left this node. Their records are deleted once the store has them. */
   readonly #departed = new Set<string>();
 
-  constructor(platform: Platform, records: Records) {
+  constructor(platform: Platform, records: Records, replicate: Replicate) {
+    this.#replicate = replicate;
     this.#platform = platform;
     this.#records = records;
     this.#file = platform.state.file({ name: 'finished-jobs.json' });
@@ -49,17 +58,33 @@ export class FinishedJobs {
   }
 
   /** Returns the containers that a start of this version leaves out. Any trusted member can write the store's copy. */
-  of({ name, version, spec }: Assignment): readonly string[] {
+  of({ name, version, spec }: Assignment, keptFrom: KeptFrom): readonly string[] {
     // Early in a boot, this node's copy of the store may be older than its own record.
     const created = this.#records.definitions.local.get(name)?.created ?? 0;
-    const isValid = (jobs: Jobs | undefined): boolean => jobs?.version === version && jobs.created >= created;
-    const { containers = [] } = [this.#own.get(name)?.jobs, this.#copyOf(name)].find(isValid) ?? {};
+    const known = [this.#own.get(name)?.jobs, this.#copyOf(name)].filter((jobs) => jobs !== undefined);
+    const current = known.filter((jobs) => jobs.created >= created);
+    const containers =
+      current.find((jobs) => jobs.version === version)?.containers ?? this.#ofUndoneUpdate(name, current, keptFrom);
     const specs = effectiveContainers(spec);
     const isJob = (container: string): boolean => {
       const { restart = 'always', restartsMax } = specs[container] ?? {};
       return (restart !== 'always' || restartsMax !== undefined) && !mustKeepRunning(container, specs);
     };
     return containers.filter(isJob);
+  }
+
+  /** Returns the unchanged jobs that have finished under a version which the mesh is undoing. */
+  #ofUndoneUpdate(name: string, records: readonly Jobs[], keptFrom: KeptFrom): readonly string[] {
+    const { last } = this.#records.deploymentsOf(name);
+    const jobs = records.find(({ version }) => version === last?.version);
+    if (jobs === undefined || !this.#records.placementOf(name).failed.includes(jobs.version)) return [];
+    // The undo moves the failed version from `spec` to `previous`.
+    const definition = this.#records.definitions.local.get(name)?.value;
+    const failed = [definition?.spec, definition?.previous].find(
+      (each) => each != null && versionOf(each) === jobs.version,
+    );
+    const kept = failed == null ? [] : keptFrom(failed);
+    return jobs.containers.filter((container) => kept.includes(container));
   }
 
   /** Whether `record` would change anything. */
@@ -90,6 +115,7 @@ export class FinishedJobs {
   async #publish(): Promise<void> {
     for (const [name, own] of this.#own) {
       const isDue = !own.isPublished && this.#follows(name) && !this.#isOvertaken(name, own.jobs);
+      if (isDue && !(await this.#haveStandbysWritesOf(name, own.jobs))) continue;
       if (isDue) await this.#copies.put(name, own.jobs);
       if (this.#own.get(name) !== own) continue;
       if (this.#departed.delete(name)) this.#set(name, undefined);
@@ -98,6 +124,14 @@ export class FinishedJobs {
     const orphans = this.#copies.local.list('').entries.filter(({ key }) => !this.#follows(key));
     if (orphans.length > 0 && this.#platform.members.self().leader)
       for (const { key } of orphans) await this.#copies.delete(key);
+  }
+
+  /**
+   * A standby that takes over without what a job has written must run that job again. The volumes report a failed
+   * snapshot or transfer themselves.
+   */
+  async #haveStandbysWritesOf(name: string, { containers }: Jobs): Promise<boolean> {
+    return containers.length === 0 || this.#replicate(name).catch(() => false);
   }
 
   /** Whether another node has recorded the jobs of the present version while this one was away. */

@@ -352,11 +352,15 @@ export class LocalReplicas {
   }
 
   async #recordFinished(version: Assignment, containers: readonly string[]): Promise<void> {
-    const { finishedJobs, platform } = this.#parts;
+    const { finishedJobs, platform, volumes } = this.#parts;
     // A shutdown ends containers with 0 too.
     if (!finishedJobs.differs(version, containers) || (await this.#supervisor.isSystemStopping())) return;
     // A full disk is no failure of the replica. The next check tries again.
-    await platform.health.loop('saving the finished jobs of apps').run(() => finishedJobs.record(version, containers));
+    await platform.health.loop('saving the finished jobs of apps').run(async () => {
+      // A power cut must not leave the record without what the jobs have written.
+      if (containers.length > 0) await volumes.sync(version.name);
+      finishedJobs.record(version, containers);
+    });
   }
 
   /** Compares the versions with their variables and secret values, as the start of a container does. */

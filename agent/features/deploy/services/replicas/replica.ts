@@ -569,6 +569,10 @@ export class Replica {
     this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
     this.#failsInUnchanged = health.status.earlyFailures !== undefined && update.failsInUnchanged(assignment, running);
     const mustStop = hasFailed && !this.#mayBeMigrating;
+    if (await update.data.returnIfCrashing(health.status.earlyFailures)) {
+      this.#startOver();
+      return 0;
+    }
 
     const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);
     const hasUnhealthy = containers.some(({ state }) => state === 'unhealthy');

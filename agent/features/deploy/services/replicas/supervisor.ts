@@ -2,7 +2,7 @@
 import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
 import { containersUsing } from '#agent/platform/workloads/container-devices.ts';
 import { effectiveContainers } from '../public/containers.ts';
-import { containerFingerprints } from './container-changes.ts';
+import { containerChanges, containerFingerprints } from './container-changes.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import type {
   AttachedVolumes,
@@ -95,7 +95,7 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       const workload = prepared(assignment, secrets, leftOut);
       const group = workload.group && devices.resolve(assignment.name, workload.group);
       const network = group && (await peers.forStart(assignment));
-      const finished = parts.finishedJobs.of(assignment);
+      const finished = parts.finishedJobs.of(assignment, (other) => containerChanges(other, assignment.spec).kept);
       await services.start({ ...workload, group, missingDevices, volumes, network, finished });
     },
     releaseDevices,

@@ -4,7 +4,12 @@
  */
 import { mountsWritableFile, writesToShare } from '#agent/platform/workloads/container-spec.ts';
 import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
-import { groupToRestore, type KeptUpdate, type UpdateGroup } from '#agent/features/deploy/volumes/public/records.ts';
+import {
+  groupToRestore,
+  type KeptUpdate,
+  type Mark,
+  type UpdateGroup,
+} from '#agent/features/deploy/volumes/public/records.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import type { OutsideTraffic } from '#agent/platform/workloads/outside-traffic.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -45,6 +50,11 @@ export class UpdateData {
   #isWatching = false;
   /** The number of the owner's commands that are running in the app's containers. */
   #commands = 0;
+  /**
+   * The unattended update on whose data the earlier version is in its probation. Only in memory, so that a crash loop
+   * after a later boot takes back no data.
+   */
+  #undoneLate: { readonly mark: Mark; readonly deployment: string } | undefined;
 
   constructor(parts: Parts, name: string, traffic: OutsideTraffic, ownReplica: () => PlacedReplica | undefined) {
     this.#parts = parts;
@@ -210,6 +220,33 @@ export class UpdateData {
     if (snapshot !== undefined) return { snapshot, group: kept && groupToRestore(kept, snapshot), setsAside: true };
     if (kept === undefined || kept.to === assignment.version || !this.isUnattended) return undefined;
     return { snapshot: kept.snapshot, group: kept.group, setsAside: true };
+  }
+
+  /**
+   * Call this before another version starts on the present data. It may be the earlier version, which returns because
+   * an unattended update has failed after its trial.
+   */
+  onStartWithPresentData(version: string): void {
+    const { records } = this.#parts;
+    const { last } = records.deploymentsOf(this.#name);
+    const mark = this.versions.marks?.at(-1);
+    const isReturn = last?.isUnattended === true && mark?.to === last.version && mark.from === version;
+    const hasFailed = isReturn && records.placementOf(this.#name).failed.includes(mark.to);
+    this.#undoneLate = hasFailed ? { mark, deployment: last.id } : undefined;
+  }
+
+  /**
+   * Lets such an earlier version return to its own data once it keeps exiting. `earlyFailures` is undefined after its
+   * probation. Returns true if it must start again for that.
+   */
+  async returnIfCrashing(earlyFailures: number | undefined): Promise<boolean> {
+    if (earlyFailures === undefined) this.#undoneLate = undefined;
+    const undone = this.#undoneLate;
+    const keepsExiting = (earlyFailures ?? 0) >= LIMITS.crashLoopFailures;
+    if (undone === undefined || !keepsExiting || undone.deployment !== this.deployment) return false;
+    await this.volumes?.reopenUpdate(this.set, undone.mark, undone.deployment);
+    this.#undoneLate = undefined;
+    return true;
   }
 
   /** Returns the snapshot on which the owner has asked to start this version, if any. */

@@ -223,6 +223,7 @@ export class Update {
     let restore = this.#restoreFor(assignment);
     if (restore === undefined && !isTrial && data.isOfFailedStage) restore = await data.settleFailedStage(assignment);
     if (data.awaitsChoice(version)) return AWAITING_CHOICE;
+    if (restore === undefined) data.onStartWithPresentData(version);
     await volumes.beginUpdate(set, {
       from,
       to: version,

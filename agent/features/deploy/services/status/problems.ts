@@ -307,7 +307,7 @@ export class Problems {
             headline: `The update of ${name} failed, and was undone`,
             data:
               undone.isUnattended === true
-                ? 'Anything that the new version had saved is set aside in a snapshot.'
+                ? 'Anything that the new version had saved is still in the app, or set aside in a snapshot.'
                 : 'Nothing that it had received from outside is lost.',
           },
           dependsOn: [fact('storing', name), fact('serving', name)],

@@ -25,6 +25,8 @@ interface Host {
 export class GroupUpdates {
   readonly #set: LocalSet;
   readonly #host: Host;
+  /** The trial during which each checkpoint was taken, by the checkpoint's snapshot. */
+  readonly #trialsAt = new Map<string, NonNullable<VolumeSet['groupTrial']>>();
 
   constructor(set: LocalSet, host: Host) {
     this.#set = set;
@@ -48,6 +50,26 @@ export class GroupUpdates {
       await this.#host.replicator.snapshot('undo');
       await this.#restore(snapshot, written, withoutTrial);
     });
+  }
+
+  /**
+   * Call this on the disk queue, just after a checkpoint's snapshot was taken. A group that is still on trial has
+   * exchanged no data with the other containers, so its volumes from before the trial match theirs in that snapshot.
+   */
+  async onCheckpoint(snapshot: string): Promise<void> {
+    const { record, copy } = this.#set;
+    const { replicator } = this.#host;
+    for (const id of this.#trialsAt.keys()) if (!copy.snapshots.includes(id)) this.#trialsAt.delete(id);
+    if (record.groupTrial === undefined || record.groupTrial.snapshot === snapshot) return;
+    this.#trialsAt.set(snapshot, record.groupTrial);
+    // A checkpoint after the trial must get another id, or a backup would take the group's volumes for unchanged.
+    await replicator.snapshot(undefined, true);
+  }
+
+  /** Returns the snapshot from which a volume of a checkpoint is read, so that no backup or export gets data on trial. */
+  sourceOf(volume: string, snapshot: string): string {
+    const trial = this.#trialsAt.get(snapshot);
+    return trial?.group.volumes.includes(volume) === true ? trial.snapshot : snapshot;
   }
 
   /** Begins an update on the group's volumes as they are in `snapshot`. */

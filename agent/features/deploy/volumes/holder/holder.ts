@@ -32,6 +32,7 @@ import {
   type VolumeSet,
   volumesOfKind,
   withFork,
+  type Mark,
   withoutTrial,
   withoutUpdate,
   withRequestedSnapshot,
@@ -425,6 +426,11 @@ export class Holder {
     });
   }
 
+  /** See `Volumes.reopenUpdate`. */
+  reopenUpdate(mark: Mark, deployment: string): Promise<void> {
+    return this.#set.edit((record) => withFailedUpdate(withKeptUpdate(record, mark, deployment), true));
+  }
+
   /** Stops the version of a kept update; see `Volumes.failUpdate`. */
   failUpdate(hasReachedOthers = false): Promise<void> {
     const activity = 'stopping a failed update';
@@ -464,6 +470,11 @@ export class Holder {
     return this.#set.disk.runExclusive(() => this.#checkpoint(false));
   }
 
+  /** Makes every write until now durable on this node. Returns a snapshot that has them. */
+  sync(): Promise<string> {
+    return this.#set.disk.runExclusive(() => this.#snapshot());
+  }
+
   /** Takes a snapshot that a person has asked for. Returns it with the earlier such snapshot that it has displaced. */
   async takeRequestedSnapshot(): Promise<{ snapshot: string; displaced: string | null }> {
     const set = this.#set;
@@ -486,6 +497,7 @@ export class Holder {
     const snapshot = await this.#snapshot(isAlwaysNew || nested.length > 0);
     if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
     this.replicator.hold(snapshot)();
+    await this.#groups.onCheckpoint(snapshot);
     return snapshot;
   }
 
@@ -504,17 +516,28 @@ export class Holder {
     const kind = record.volumes[name];
     if (kind === 'local' && snapshot === undefined)
       return { path: pathOf(this.#set, name, kind), release: this.#set.parts.pool.beginRead() };
-    if (kind !== 'replicated' || snapshot === undefined || !copy.snapshots.includes(snapshot))
+    const source = snapshot && this.#groups.sourceOf(name, snapshot);
+    if (kind !== 'replicated' || snapshot === undefined || source === undefined || !copy.snapshots.includes(source))
       throw refused(`the holder of ${service} has no such volume or snapshot`, 'Try again.');
-    return { path: `${copy.readPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };
+    return this.#holdVolume(name, snapshot);
+  }
+
+  /** The snapshot is held even if this volume is read from another one, because its reader needs the other volumes next. */
+  #holdVolume(name: string, snapshot: string): Required<HeldFolder> {
+    const source = this.#groups.sourceOf(name, snapshot);
+    const releases = [snapshot, source].map((id) => this.replicator.hold(id));
+    const release = (): void => {
+      for (const each of releases) each();
+    };
+    return { path: `${this.#set.copy.readPath(source)}/${name}`, release };
   }
 
   async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {
-    const release = this.replicator.hold(snapshot);
+    const held = this.#holdVolume(name, snapshot);
     try {
-      yield* packFolder(this.#set.parts.pool.disk, `${this.#set.copy.readPath(snapshot)}/${name}`, path);
+      yield* packFolder(this.#set.parts.pool.disk, held.path, path);
     } finally {
-      release();
+      held.release();
     }
   }
 

@@ -242,6 +242,15 @@ export interface Volumes {
    * `hasReachedOthers`.
    */
   failUpdate(service: string, hasReachedOthers: boolean): Promise<void>;
+  /**
+   * Turns a committed update into a kept update that has failed, so that the earlier version can return to the data
+   * from before it.
+   */
+  reopenUpdate(service: string, mark: Mark, deployment: string): Promise<void>;
+  /** Makes every write to the replicated volumes durable on this node. Does nothing unless this node holds them. */
+  sync(service: string): Promise<void>;
+  /** Like `sync`, and also sends the writes to the standbys. Returns false if a complete standby still lacks them. */
+  replicate(service: string): Promise<boolean>;
   /** Throws unless the volumes of the service `from` can get the name `to` now. */
   checkRenaming(from: string, to: string): Promise<void>;
   /** Returns the transaction, with full keys, that renames the volumes of a stopped service. */

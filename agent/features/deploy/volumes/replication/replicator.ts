@@ -7,6 +7,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { majorityWall } from '#core/time/majority.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
+import { completeStandbysOf } from '../lease/completeness.ts';
 import { missing } from '../sets/contents.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -333,6 +334,19 @@ export class Replicator {
         return;
       if (attempt === 3) throw refused(`${nameOf(this.#set.parts, to)} did not get a copy: ${messageOf(error)}`);
     }
+  }
+
+  /**
+   * Sends the newest snapshot to the online standbys that have a copy. Returns whether every complete standby then has
+   * `snapshot`.
+   */
+  async flushAll(snapshot: string): Promise<boolean> {
+    const { parts, record } = this.#set;
+    const lacking = record.standbys.filter(
+      (node) => isOnline(parts, node) && this.statusOf(node).ageMs !== null && !this.has(node, snapshot),
+    );
+    await Promise.allSettled(lacking.map((node) => this.flush(node)));
+    return completeStandbysOf(this.#set.record).every((node) => this.has(node, snapshot));
   }
 
   /** Keeps the snapshot until a while after the returned function is called. */
