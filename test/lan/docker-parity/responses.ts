@@ -4,8 +4,8 @@
 export const CONTROL_PORT = 8999;
 const TIMEOUT_SECONDS = 25;
 const SLOW_SECONDS = 5;
-/** The machine is busy if the control server takes longer than this. */
-const CONTROL_SECONDS_MAX = 1;
+/** On a busy machine, a container may take this many times as long as the control server. */
+const CONTROL_FACTOR = 10;
 
 export interface Response {
   /** When its round of requests began. */
@@ -44,6 +44,6 @@ export function responsesOf(output: string): readonly Response[] {
 
 export const isRemarkable = ({ status, seconds }: Response): boolean => status !== 200 || seconds > SLOW_SECONDS;
 
-/** Whether the request failed, or was slow although the machine was not busy. */
+/** Whether the request failed, or was slower than the machine's load explains. */
 export const isInterruption = ({ status, seconds, controlSeconds }: Response): boolean =>
-  status !== 200 || (seconds > SLOW_SECONDS && controlSeconds <= CONTROL_SECONDS_MAX);
+  status !== 200 || seconds > SLOW_SECONDS + CONTROL_FACTOR * controlSeconds;
