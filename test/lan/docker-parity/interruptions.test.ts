@@ -201,20 +201,18 @@ async function compareReboot(scenarios) {
   await onBoth(({ host }) => lan.host(host).reboot());
   await sh('docker', 'systemctl start docker');
   // The comparison names a server that has not returned.
-  await untilAnswering(ROBONET, scenarios, (_scenario, index) => before[1][index].answering).catch(() => undefined);
+  await untilAnswering(ROBONET, scenarios, ({ ports }) => [...ports.keys()]).catch(() => undefined);
   await sleep(AFTERMATH_MS);
   const after = await onBoth((system) => stateOf(system, scenarios));
   for (const [index, scenario] of scenarios.entries()) {
     const [docker, ours] = [0, 1].map((system) => effectsOf(scenario, before[system][index], after[system][index]));
-    // roboNet starts every container that was running. Docker leaves those with `no` or `on-failure` stopped.
-    const running = before[0][index].answering;
-    const withRunning = (names) => CONTAINERS.filter((name) => names.includes(name) || running.includes(name));
-    const expected = { ...docker, restarted: withRunning(docker.restarted), answering: withRunning(docker.answering) };
-    const undone = undoneOf(scenario.events, running);
+    // Docker leaves the servers with `no` or `on-failure` stopped. roboNet starts all, as docs/guides/apps.md says.
+    const withServers = (names) => CONTAINERS.filter((name) => names.includes(name) || name !== JOB);
+    const expected = { ...docker, restarted: withServers(docker.restarted), answering: withServers(docker.answering) };
     expectSame(
       ours,
       expected,
-      { restarted: undone, answering: undone },
+      {},
       `seed ${scenario.seed}, after ${scenario.events.map(describeEvent).join(', ')}, reboot`,
     );
   }
