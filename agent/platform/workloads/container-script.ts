@@ -99,6 +99,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     '1',
     seconds(check.timeoutMs),
     'podman',
+    '--log-level=error',
     'exec',
     '--',
     container,
