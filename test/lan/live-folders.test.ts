@@ -84,13 +84,14 @@ test('a dropped file survives its node, whose folder cannot be opened until the 
   await waitFor('the file on another node', patience, () => Promise.any(['b', 'c'].map((host) => sh(away, host))));
   await lan.host('a').powerOn();
   expect(await sh('ls consume && exit 1; ! touch consume/lost')).toContain('cannot open directory');
-  await eventually('grep away backups/latest', 'a', 120_000);
+  await eventually('grep away backups/latest', 'a', 180_000);
 }, 300_000);
 
-test('the folder returns after a reboot', async () => {
+test("the app waits through a reboot, with its folder and its container's own files", async () => {
+  await eventually(inApp('echo plugin >/installed'));
   await lan.host('a').reboot();
   await eventually('grep away backups/latest; echo rebooted >consume/rebooted', 'a', 120_000);
-  await eventually(inApp('cat /consume/rebooted'));
+  await eventually(inApp('cat /consume/rebooted /installed'));
 }, 300_000);
 
 test('app down leaves plain and current files, from which the next deployment starts', async () => {

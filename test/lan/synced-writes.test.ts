@@ -53,8 +53,10 @@ async function protectedHolder() {
     const views = await Promise.all(NODES.map(volume));
     const isProtected = (view) =>
       view.holder === views[0].holder && view.copies.filter(({ isComplete }) => isComplete).length === 2;
-    if (views.every(isProtected)) return views[0];
-    throw new Error(JSON.stringify(views));
+    if (!views.every(isProtected)) throw new Error(JSON.stringify(views));
+    // The app would otherwise return to its earlier node during the test.
+    await sh('a', `robonet volume move notes --to ${views[0].holder}`);
+    return views[0];
   });
   return { holder, others: NODES.filter((node) => node !== holder) };
 }

@@ -8,6 +8,7 @@ export const nodeEdit = z.strictObject({
     .enum(NODE_CHANGES)
     .optional()
     .describe('`stop` is for a while, as in a reboot; `readdress` gives it a new IP address'),
+  isReboot: z.boolean().optional().describe('with `stop`: the node starts again at once, and some apps wait for it'),
   settings: z
     .record(z.string(), z.unknown())
     .optional()

@@ -77,6 +77,7 @@ export class WorkloadRegistry implements Workloads {
     homeOf: (name) => this.#manager.homeOf(name),
     hasSystemd: () => this.#manager.hasSystemd(),
     isSystemStopping: () => this.#manager.isSystemStopping(),
+    isSystemRebooting: () => this.#manager.isSystemRebooting(),
   };
 
   constructor(host: Host) {

@@ -59,6 +59,7 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     probe: MINUTE,
     folders: QUERY_MS,
     isSystemStopping: QUERY_MS,
+    isSystemRebooting: QUERY_MS,
     load: 61 * MINUTE,
     build: 245 * MINUTE,
     clearBuildCache: 61 * MINUTE,
@@ -100,6 +101,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
       return here.kind === 'none' ? here.why : null;
     },
     isSystemStopping: async () => (await import('./shutdown.ts')).isSystemStopping(),
+    isSystemRebooting: async () => (await import('./shutdown.ts')).isSystemRebooting(),
     start: (spec) =>
       changes.run(spec.name, async () => {
         const driver = await (spec.group === undefined ? drivers.commands() : drivers.containers());

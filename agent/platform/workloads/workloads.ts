@@ -229,6 +229,8 @@ export interface Services extends Driver {
    * count as failures.
    */
   isSystemStopping(): Promise<boolean>;
+  /** Whether the machine is shutting down in order to start again. False at a power-off. */
+  isSystemRebooting(): Promise<boolean>;
 }
 
 /** Something on a node that a person should know of before the node is unplugged or removed. */

@@ -13,7 +13,8 @@ const STALL_MS = 25_000;
 const PAUSE_MS = 8_000;
 /** By the holder's fault. */
 const FAILOVER_MS = {
-  reboot: 15_000,
+  // The apps have ports, and so wait for three minutes.
+  reboot: 210_000,
   'power-cut': 25_000,
   unplug: 25_000,
   'sends-nothing': 25_000,
@@ -46,13 +47,20 @@ export async function watchAvailability(world: World): Promise<never> {
       faults.length === 1 && first.kind === 'agent-stall' && Math.min(now(), first.until) - first.from < STALL_MS;
     for (const app of world.apps) {
       const baseline = baselines.get(app);
-      if (isPromised && baseline?.isServing === true && (isBriefStall || !machines.has(baseline.holder!)))
-        checkUndisturbed(world, app, baseline);
+      const isWatched = isPromised && baseline?.isServing === true && !hasReturned(app, baseline);
+      if (isWatched && (isBriefStall || !machines.has(baseline.holder!))) checkUndisturbed(world, app, baseline);
       else baselines.set(app, { holder: app.holder, starts: app.starts.length, isServing: world.serves(app) });
       if (isPromised && hasSpareVoter && first !== undefined) checkFailover(world, app, first, faults);
     }
     await sleep(1_000);
   }
+}
+
+/** Whether the app has since started on another machine that it had left, as on its way home. */
+function hasReturned({ starts }: App, baseline: Baseline): boolean {
+  const machine = starts.slice(baseline.starts).at(-1)?.machine;
+  const ranThere = starts.slice(0, baseline.starts).some((each) => each.machine === machine);
+  return machine !== baseline.holder && ranThere;
 }
 
 function checkUndisturbed({ history }: World, app: App, { holder, starts }: Baseline): void {

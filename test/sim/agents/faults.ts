@@ -59,7 +59,7 @@ const FAULTS = {
     Promise.all(world.members.map((each) => powerCycle(each, durationMs * rng.next()))),
   async reboot({ world, machine, durationMs }) {
     const startedAt = now();
-    await machine.shutDown();
+    await machine.shutDownToReboot();
     const isUndisturbed = world.faults.recent(startedAt).length === 1 && world.ownerActiveAt < startedAt;
     if (isUndisturbed && now() - startedAt > SHUTDOWN_MS_MAX)
       world.history.fail('shuts-down', `${machine.name} took ${now() - startedAt} ms`);

@@ -196,6 +196,12 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.powerCut();
   }
 
+  /** The first half of a reboot. The machine then stays off until `powerOn`. */
+  shutDownToReboot(): Promise<void> {
+    this.workloads.manager.isSystemRebooting = this.isOn;
+    return this.shutDown();
+  }
+
   startAgent(): void {
     if (!this.isOn || this.agentProcess !== undefined) return;
     const process = this.spawn();

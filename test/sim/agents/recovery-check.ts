@@ -15,7 +15,7 @@ const PATIENCE_MS = 50_000;
 const WARNING_MS = 300_000;
 /** They report what has really happened, or an open request, and stay until the owner acts. */
 const LASTING_CODES =
-  /^(?:SERVICE_STALLED|STATE_LOST|BACKUP_FAILED|BACKUP_INCOMPLETE|RESTORE_INCOMPLETE|APPROVAL_WANTED)$/;
+  /^(?:SERVICE_STALLED|SERVICE_ADDRESS_CHANGED|STATE_LOST|BACKUP_FAILED|BACKUP_INCOMPLETE|RESTORE_INCOMPLETE|APPROVAL_WANTED)$/;
 
 interface Warnings {
   readonly machine: SimMachine;

@@ -28,9 +28,6 @@ export const REMEDY_TESTS: Readonly<Record<string, readonly string[]>> = {
   [after('a node dies during a network change')]: ['OPERATION_STUCK'],
   [after('a state file is damaged')]: ['STATE_LOST'],
   [after('a restore has left something out')]: ['RESTORE_INCOMPLETE'],
-  'addresses: an app from Docker is approved while stopped, and only its mover may then fill and start it': [
-    'SERVICE_ADDRESS_CHANGED',
-  ],
   'backup-contents: backup contents: the first remedy of an incomplete backup completes it': ['BACKUP_INCOMPLETE'],
   'data-remedies: the first remedies work for the problems of apps': [
     'SCHEDULED_COMMAND_MISSED',
@@ -63,6 +60,9 @@ export const REMEDY_TESTS: Readonly<Record<string, readonly string[]>> = {
   "disks: a single node's app returns with its image after its disk has died": ['RESTORE_NEEDED'],
   'disks: status leads from the card to a disk and past its loss, and its return changes nothing': ['DISK_UNUSED'],
   'exits: an app that has exited is reported until it is restarted, stopped or accepted': ['SERVICE_EXITED'],
+  'homes: an app does not return to a node whose disk has failed, and status fails until the owner moves it': [
+    'SERVICE_ADDRESS_CHANGED',
+  ],
   'mesh-remedies: the first remedies work after the key of an admin is revoked': [
     'ALERT_RECEIVERS_SUSPENDED',
     'S3_CREDENTIALS_ENDED',

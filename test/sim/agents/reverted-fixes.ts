@@ -39,7 +39,7 @@ export const REVERTED_FIXES: readonly RevertedFix[] = [
         'revision } = await this.#set.read();\n    const ask',
         'revision } = this.#set.entry;\n    const ask',
       ),
-      change('volumes/takeover/standby.ts', 'if (isDue && isRecent(', 'if (isRecent('),
+      change('volumes/takeover/standby.ts', 'if (isDue && isUsable(', 'if (isUsable('),
       change('volumes/lease/lease-steps.ts', ' && !facts.isReconnecting', ''),
     ],
   },

@@ -17,7 +17,7 @@ export const commands: readonly CommandGroup[] = [
         ],
         exits: [
           [EXIT.ok, 'no critical problem, and no app is down'],
-          [EXIT.failed, 'there is a critical problem, or an app is down or waits for its node'],
+          [EXIT.failed, 'there is a critical problem, or an app is down, waits for its node or cannot return to it'],
           agentSilent,
         ],
         run: async (invocation, context) => (await import('./status-command.ts')).showStatus(invocation, context),

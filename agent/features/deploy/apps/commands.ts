@@ -363,7 +363,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'move',
     summary: 'move an app, with its data, to another node',
-    description: 'The app restarts once and loses no data. To keep it on one node for good, use `robonet app up --on`.',
+    description:
+      'The app restarts once and loses no data. If it has ports, it returns to that node after a failover. To keep it on one node for good, use `robonet app up --on`.',
     arguments: [app, { form: '[node]', text: 'the node to move to' }],
     options: [
       { flags: '--to <node>', text: 'the same as the argument', complete: nodeNames },

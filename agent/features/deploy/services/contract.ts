@@ -655,7 +655,8 @@ export const contract = {
     SERVICE_DATA_LOCAL: "an app keeps an image's volume or a writable file only on its node",
     SERVICE_FILES_KEPT: "an app lacks some of the owner's files or edits in a writable folder",
     SERVICE_SOURCE_READ: 'the private files of an app were exported',
-    SERVICE_ADDRESS_CHANGED: 'an app has left the node on which Docker ran it, and has no floating address',
+    SERVICE_ADDRESS_CHANGED:
+      'an app is away from its home node, whose address its clients use or which has its live folders',
     SERVICE_MOVING_IN: 'an app waits for its data from Docker',
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_DEVICE_AMBIGUOUS: 'a device name of a service fits several devices of its node',

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { listCatalogUpdates } from './deployment/catalog-updates.ts';
 import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
@@ -36,6 +37,7 @@ import { Registry } from './deployment/registry.ts';
 import { ReplacedFolders } from './data/replaced-folders.ts';
 import { Revert } from './deployment/revert.ts';
 import type { ScheduleRunner } from './schedules/runner.ts';
+import { isShuttingDownAsHome, recordShutdown } from './scheduling/shutdowns.ts';
 import { Scheduler } from './scheduling/scheduler.ts';
 import { sendPrivatePart } from './records/stored-source.ts';
 import { connectForRelay, Relay } from './replicas/relay.ts';
@@ -343,6 +345,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       'services.report': async ({ only }) => {
         await local.refreshDiskStops();
+        const isShuttingDown = only === undefined && (await isShuttingDownAsHome(parts));
         const report = local.report(only);
         const replicas = report.replicas.map((replica) => {
           const own = schedules?.statusOf(replica.name) ?? [];
@@ -353,6 +356,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         return {
           ...report,
           replicas,
+          ...(isShuttingDown && { isShuttingDown }),
           ...(mounted.length > 0 && { liveFolders }),
           ...(only === undefined && { lacksImagesOf: preloader.lacking }),
         };
@@ -411,7 +415,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     stop: async () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       relay.close();
-      await local.close();
+      const recorded = recordShutdown(parts).catch((error: unknown) =>
+        platform.log('warning', `the other nodes were not told of this shutdown: ${messageOf(error)}`),
+      );
+      await Promise.all([recorded, local.close()]);
     },
   };
 }

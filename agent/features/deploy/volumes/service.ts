@@ -393,7 +393,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       },
       holderOf: (service) => {
         const record = parts.sets.local.get(service)?.value;
-        return record === undefined || isEmpty(record) ? undefined : { node: record.holder, canMove: canMove(record) };
+        if (record === undefined || isEmpty(record)) return undefined;
+        const { holder: node, chosenHolder, brokenHolders } = record;
+        return { node, canMove: canMove(record), isChosen: chosenHolder === node, brokenHolders };
       },
       hasFilesBeside: (service) => hasFilesBeside(parts, service),
       whyNoFailover: (service) => whyNoFailover(parts, service),

@@ -124,17 +124,17 @@ export class Host {
     await dropNamespace(this.description.namespace, this.description.cards);
   }
 
-  /** Shuts down in order. */
-  async shutDown(): Promise<void> {
+  /** Shuts down in order. With `isReboot`, its programs see a reboot, but the host stays off until `powerOn`. */
+  async shutDown({ isReboot = false } = {}): Promise<void> {
     const machine = this.#running();
     this.#machine = undefined;
-    await shutDown(machine, this.description.kind);
+    await shutDown(machine, this.description.kind, isReboot);
     await dropNamespace(this.description.namespace, this.description.cards);
   }
 
   /** Shuts down in order and boots again. */
   async reboot(): Promise<void> {
-    await this.shutDown();
+    await this.shutDown({ isReboot: true });
     await this.powerOn();
   }
 

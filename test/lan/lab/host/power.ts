@@ -75,9 +75,9 @@ export async function cutPower(machine: Machine): Promise<void> {
 }
 
 /** Asks PID 1 to shut down in order. */
-export async function shutDown(machine: Machine, kind: HostKind): Promise<void> {
-  // systemd takes SIGRTMIN+4 as "power off"; Node knows signals of that range only by number.
-  await end(machine, kind === 'light' ? 'SIGTERM' : 38);
+export async function shutDown(machine: Machine, kind: HostKind, isReboot = false): Promise<void> {
+  // systemd takes SIGRTMIN+4 as "power off" and +5 as "reboot"; Node knows signals of that range only by number.
+  await end(machine, kind === 'light' ? 'SIGTERM' : 38 + Number(isReboot));
 }
 
 /** Waits until a machine has gone down by itself; whether it is to start again. */

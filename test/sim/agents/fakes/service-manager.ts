@@ -35,6 +35,7 @@ export class FakeServiceManager<Running extends Program> {
   jobOutcome = { durationMs: 1_000, code: 0, output: '' };
   isInstalled = true;
   isSystemStopping = false;
+  isSystemRebooting = false;
   freeBytes = 20 * 1024 ** 3;
   readonly #host: FakeHost;
   readonly #surroundings: Surroundings<Running>;
@@ -67,6 +68,7 @@ export class FakeServiceManager<Running extends Program> {
       pluginSandbox: () => ({ kind: 'systemd', hasMemoryController: true }),
       homeOf: (name) => `${HOMES}/${name}`,
       isSystemStopping: () => call('isSystemStopping', 5, () => this.isSystemStopping),
+      isSystemRebooting: () => call('isSystemRebooting', 5, () => this.isSystemRebooting),
       start: (workload) => call('start', 100, () => this.#start(workload)),
       inspect: (name) => call('inspect', this.inspectMs, () => this.#inspect(name)),
       stop: (name, keepsContainers) =>

@@ -199,7 +199,7 @@ export class FakeSystem {
     const shutDown = async (action) => {
       await sleep(100);
       this.#end = undefined;
-      await this.#machine.shutDown();
+      await (action === 'reboot' ? this.#machine.shutDownToReboot() : this.#machine.shutDown());
       if (action === 'reboot') this.#reset();
     };
     return {

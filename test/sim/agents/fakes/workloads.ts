@@ -121,6 +121,7 @@ export class FakeWorkloads<Running extends Program = Program> {
   powerCut(): void {
     for (const name of this.manager.services.keys()) this.manager.end(name, 'killed');
     this.manager.isSystemStopping = false;
+    this.manager.isSystemRebooting = false;
     this.fences.powerCut();
     this.gates.powerCut();
     this.#holds.clear();

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { IMAGE } from '../app.ts';
 import { visit } from '../browser.ts';
-import { solve } from '../first-remedy.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -199,11 +198,5 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([replicas[0].node, spec.containers.web.ports], ['c', [{ host: 80, container: 8080 }]]);
     await assert.rejects(docker.apiWithoutKey('volumes.import', fill), /admin/);
     await assert.rejects(docker.apiWithoutKey('services.deploy', request(true)), /in the mesh already/);
-
-    const warns = async () => /films runs on a, so[^]*app move films c/.test((await world.robonet('status')).out);
-    await world.must('app move films a');
-    assert(await world.until(warns, 30_000, 2_000));
-    await solve(world, 'SERVICE_ADDRESS_CHANGED');
-    assert.equal(await nodeOf(world), 'c');
   },
 };

@@ -13,18 +13,17 @@ const serving = (world: World, service: string) =>
   world.members.filter((machine) => machine.programs(service).some((program) => program.isHealthy()));
 
 export const scenarios: Record<string, Scenario> = {
-  async "a dead node's apps go to both survivors, and one command brings apps back (long)"(world) {
+  async "a dead node's apps go to both survivors, and return by themselves (long)"(world) {
     await Owner.setUp(world, 3, 6);
     assert.deepEqual(appsPerNode(world), [2, 2, 2]);
     const outage = inject(world, 'power-cut', world.machines[0], 25_000);
     assert(await world.until(() => appsPerNode(world).join() === '0,3,3', 25_000), appsPerNode(world).join());
     await outage;
     await sleep(15_000);
-    assert.equal((await world.must('app spread --dry-run')).match(/would move app\d from [bc] to a$/gm)?.length, 2);
     assert.deepEqual(appsPerNode(world), [0, 3, 3]);
-    assert.equal((await world.robonet('status --verbose')).out.match(/robonet app spread/g)?.length, 1);
-    await world.must('app spread');
-    assert.deepEqual(appsPerNode(world), [2, 2, 2]);
+    assert.doesNotMatch((await world.robonet('status --verbose')).out, /robonet app spread/);
+    assert(await world.until(() => appsPerNode(world).join() === '2,2,2', 90_000), appsPerNode(world).join());
+    await sleep(10_000);
     assert.match(await world.must('app spread'), /No move/);
   },
 

@@ -132,7 +132,9 @@ export const scenarios: Record<string, Scenario> = {
     await inject(world, 'disk-hung', holder, 95_000);
     await sleep(50_000);
     assert.doesNotMatch(await statusWithin(world, 25), /app2.* failed over/);
-    const alerts = await alertsSoFar(world);
+    // The apps also stay away from the address of the node whose disk has failed.
+    const [ofAddress, ...alerts] = await alertsSoFar(world);
+    assert.equal(ofAddress.rule, 'service-address-changed');
     assert.equal(alerts.map(({ rule }) => rule).join(), 'volume-unavailable');
     assert.match(alerts[0].summary, /app1.*: failed over/);
   },

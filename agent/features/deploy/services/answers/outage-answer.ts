@@ -1,5 +1,5 @@
 /** Answers what happens to the apps, and to everything else, if a node fails or is restarted. */
-import { consequencesOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
+import { consequencesOf, effectsOf, findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { warningsOf } from '#agent/features/cluster/changes/public/wording.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -8,9 +8,23 @@ import { type Consequence, mergedConsequences } from '#agent/platform/health/con
 import type { Availability } from '#agent/platform/inventory/item.ts';
 import type { ServiceView } from '../public/schemas.ts';
 
-/** Gives the consequences that the plan of a restart shows. */
+const appsWith = (impact: Consequence['impact'], consequences: readonly Consequence[]): string[] =>
+  consequences.filter((each) => each.kind === 'app' && each.impact === impact).map(({ name }) => name);
+
+/** Gives the consequences that the plan of a shutdown shows, and names the apps that wait through a reboot instead. */
 export async function restartAnswer(apps: readonly ServiceView[], node: string, api: ApiCaller): Promise<Answer> {
-  return answerOf(apps, node, await consequencesOf(api, await findMember(api, node), 'stop'));
+  const { aid } = await findMember(api, node);
+  const [ofShutdown, ofReboot] = await Promise.all([
+    consequencesOf(api, { aid }, 'stop'),
+    effectsOf(api, [{ node: aid, change: 'stop', isReboot: true }]),
+  ]);
+  const answer = answerOf(apps, node, ofShutdown);
+  const waiting = appsWith('moves', ofShutdown).filter((name) =>
+    appsWith('stops', ofReboot.consequences).includes(name),
+  );
+  if (waiting.length === 0) return answer;
+  const wait = `${listOf(waiting, Infinity)} ${waiting.length === 1 ? 'waits' : 'wait'} for ${node}`;
+  return { ...answer, text: `In a reboot, ${wait}. If ${node} is switched off: ${answer.text}` };
 }
 
 /**
@@ -23,10 +37,14 @@ export async function failureAnswer(apps: readonly ServiceView[], node: string, 
   // An offline node has failed already.
   if (!member.self && member.liveness !== 'up') return answerOf(apps, node, ofRestart);
   const availabilities = await api.call('status.availability', {});
-  const ofFailure = ofRestart.map((each) => {
-    const availability = availabilities.find(({ service }) => each.kind === 'app' && service === each.name);
-    return availability === undefined ? each : inFailure(each, availability, member.name);
-  });
+  const survives = (name: string): boolean =>
+    availabilities.find(({ service }) => service === name)?.survives.includes(member.name) !== false;
+  const ofFailure = ofRestart
+    .filter(({ kind, name }) => kind !== 'address' || survives(name))
+    .map((each) => {
+      const availability = availabilities.find(({ service }) => each.kind === 'app' && service === each.name);
+      return availability === undefined ? each : inFailure(each, availability, member.name);
+    });
   return answerOf(apps, node, mergedConsequences(ofFailure));
 }
 
@@ -42,12 +60,11 @@ function inFailure(
   return { kind, name, impact: 'moves', text: `${service} goes on, on another node` };
 }
 
-/** Says first what becomes of the apps, and what else stops or is lost. The rows have the causes and the risks. */
+/** Says first what becomes of the apps, which addresses change, and what else stops or is lost. The rows have the causes and the risks. */
 function answerOf(apps: readonly ServiceView[], node: string, consequences: readonly Consequence[]): Answer {
-  const appsThat = (impact: Consequence['impact']): string[] =>
-    consequences.filter((each) => each.kind === 'app' && each.impact === impact).map(({ name }) => name);
+  const appsThat = (impact: Consequence['impact']): string[] => appsWith(impact, consequences);
   const isGrave = ({ kind, impact }: Consequence): boolean =>
-    impact === 'loses' || impact === 'unknown' || (impact === 'stops' && kind !== 'app');
+    impact === 'loses' || impact === 'unknown' || kind === 'address' || (impact === 'stops' && kind !== 'app');
   const elsewhere = apps.filter(
     ({ name, replicas }) =>
       !replicas.some((replica) => replica.node === node) && !consequences.some((each) => each.name === name),

@@ -20,6 +20,7 @@ import { groupMoveWarnings } from '#agent/features/deploy/volumes/public/address
 import { withGroups } from '../placement/address-groups.ts';
 import { groupAddressOf } from './shared-address.ts';
 import { followedDevicesOf, staysWithPaths } from '../placement/devices.ts';
+import { waitsForReboot } from '../placement/home.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { closedAddressWarnings } from '../public/addresses.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -126,17 +127,17 @@ export class Layouts {
     return groupIn(cluster, name);
   }
 
-  /** Returns the cluster with a definition that is not stored yet. `homeNode` would get the app's live folders. */
-  supposing(name: string, spec: ServiceSpec, homeNode?: string): Cluster {
+  /** Returns the cluster with a definition that is not stored yet. `folderNode` would get the app's live folders. */
+  supposing(name: string, spec: ServiceSpec, folderNode?: string): Cluster {
     const { hosts, apps } = this.cluster();
     const { volumes, created = Infinity } = apps.find((each) => each.name === name) ?? {};
     const planned = this.#appOf(name, spec);
-    const node = homeNode ?? volumes?.holder;
+    const node = folderNode ?? volumes?.holder;
     const app = {
       ...planned,
       created,
       volumes,
-      homeNode: homeNode ?? planned.homeNode,
+      folderNode: folderNode ?? planned.folderNode,
       runsOn: node === undefined ? planned.runsOn : [node],
     };
     const others = apps.filter((each) => each.name !== name).map(({ group: _present, ...each }) => each);
@@ -176,9 +177,7 @@ export class Layouts {
         candidates: want.candidates,
       };
       const volumes = this.#volumesOf(service, state, want);
-      const returnsTo = this.#isFreeToReturn(service, state)
-        ? this.#records.deploymentsOf(service).homeNode
-        : undefined;
+      const returnsTo = this.#returnOf(service, state);
       apps.set(name, { ...app, runsOn: [state.holder], volumes: { ...volumes, returnsTo } });
     }
     for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
@@ -197,29 +196,41 @@ export class Layouts {
             ? [...this.#moveWarningsOf(name, states.get(name)), ...groupMoveWarnings(name, groups.get(name))]
             : [],
         epoch: states.get(name)?.epoch,
-        homeNode: this.#records.deploymentsOf(name).homeNode,
+        folderNode: this.#records.deploymentsOf(name).folderNode,
+        ...this.#homeOf(name, states.get(name)),
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
     return { cluster, layouts, plans };
   }
 
-  /** Whether volumes may move to the node of their live folders now. Those of a removed app go there to be copied. */
-  #isFreeToReturn(name: string, { isChosen = false, isUpdating = false }: VolumeState): boolean {
+  #homeOf(name: string, state: VolumeState | undefined): Pick<VolumePlan, 'homeNode' | 'waitsForReboot'> {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
-    if (spec === undefined) return true;
-    const isRolledOut = spec.replicas === 0 || this.#records.placementOf(name).proven[0] === versionOf(spec);
-    return isRolledOut && !isChosen && !isUpdating;
+    if (spec === undefined || state === undefined) return {};
+    const { home } = this.#records.placementOf(name);
+    return { homeNode: home?.node, waitsForReboot: waitsForReboot(spec, home, state.holder) };
+  }
+
+  /** Returns the node to which volumes may return now. Those of a removed app go to its live folders to be copied. */
+  #returnOf(name: string, { isChosen = false, isUpdating = false }: VolumeState): string | undefined {
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    if (spec === undefined) return this.#records.deploymentsOf(name).folderNode;
+    const { home, proven } = this.#records.placementOf(name);
+    const isRolledOut = spec.replicas === 0 || proven[0] === versionOf(spec);
+    return home?.absence === 'ready' && isRolledOut && !isChosen && !isUpdating ? home.node : undefined;
   }
 
   #moveWarningsOf(name: string, state: VolumeState | undefined): readonly string[] {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
-    return spec === undefined ? [] : closedAddressWarnings(name, spec, this.#nodes.find(state?.holder ?? ''));
+    const from = this.#nodes.find(state?.holder ?? '');
+    const hasFolders = this.#records.deploymentsOf(name).folderNode === state?.holder;
+    return spec === undefined ? [] : closedAddressWarnings(name, spec, from, hasFolders);
   }
 
   #appOf(name: string, spec: ServiceSpec): App {
     const online = this.#relevant(this.#platform.members.online());
     const expectedBytes = Math.max(LIMITS.unmeasuredMemoryBytes, reservedBytesOf(spec));
-    const { replicas, arrival, lastNodes = [], memoryBytes = expectedBytes } = this.#records.placementOf(name);
+    const { replicas, arrival, home, lastNodes = [], memoryBytes = expectedBytes } = this.#records.placementOf(name);
+    const avoidsHome = ['crashed', 'disk-failed', 'unsteady'].includes(home?.absence ?? '');
     return {
       name,
       memoryBytes: spec.replicas === 0 ? 0 : Math.max(LIMITS.memoryBytesMin, memoryBytes),
@@ -231,7 +242,8 @@ export class Layouts {
       crashedOn: replicas[0]?.node === this.#volumes.holderOf(name, spec)?.node ? (arrival?.crashedOn ?? []) : [],
       dataOn: idsOf(online).filter((node) => lastNodes.includes(node) || this.#records.hasFolder(node, name)),
       formerNodes: replicas.length === 0 ? this.#records.deploymentsOf(name).formerNodes : undefined,
-      homeNode: this.#records.deploymentsOf(name).homeNode,
+      folderNode: this.#records.deploymentsOf(name).folderNode,
+      homeNode: avoidsHome ? undefined : home?.node,
       wantsVolumes: hasVolumes(spec),
       address: groupAddressOf(spec),
       isGlobal: isGlobal(spec),

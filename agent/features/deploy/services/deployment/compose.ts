@@ -172,7 +172,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   const merged = await withKeptSettings(draft, file, () => earlierFileOf(draft, source, volumes));
   noteKeptVariables(draft, fromFile, merged);
   const app = { ...translation.app, spec: merged };
-  if ([...translation.tree.folderUses.values()].some(isLive)) draft.homeNode = source.node;
+  if ([...translation.tree.folderUses.values()].some(isLive)) draft.folderNode = source.node;
   draft.renamed = app.renamed;
   draft.privateValues = app.privateValues;
   draft.partlyPrivate = app.partlyPrivate;

@@ -47,7 +47,7 @@ export interface Draft {
   overrides?: Overrides;
   moveIn?: MoveIn | undefined;
   /** The node that has the app's live folders, if the source comes from there. */
-  homeNode?: string | undefined;
+  folderNode?: string | undefined;
   /** The folders that each resolved image declares as volumes, by digest. An image that cannot be read now is absent. */
   readonly imageVolumes: Map<string, readonly string[]>;
   /** Set if the source has stored private files that `by` may not read. */

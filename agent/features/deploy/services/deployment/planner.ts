@@ -96,7 +96,7 @@ async function planRequest(
     ifRevision: options.ifRevision ?? revision,
     moveIn: draft.moveIn,
     keepsUnreadableValues: unreadableOrigin !== undefined,
-    homeNode: draft.homeNode,
+    folderNode: draft.folderNode,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 
@@ -126,7 +126,7 @@ async function planRequest(
     ...effects.filter(({ level }) => level === 'change').map(({ text }) => text),
   ];
   const able = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));
-  const on = able.find((node) => node === draft.homeNode) ?? able[0];
+  const on = able.find((node) => node === draft.folderNode) ?? able[0];
   const plan = {
     name,
     change,

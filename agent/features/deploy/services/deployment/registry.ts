@@ -71,7 +71,7 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly moveIn?: MoveIn | undefined;
   /** True if another program gets stored values that the caller may not read. */
   readonly keepsUnreadableValues?: boolean;
-  readonly homeNode?: string | undefined;
+  readonly folderNode?: string | undefined;
 }
 
 interface Changed {
@@ -366,7 +366,7 @@ export class Registry {
       isUnattended,
       overrides,
       moveIn,
-      homeNode,
+      folderNode,
       succession,
     }: Request,
     spec: ServiceSpec,
@@ -396,7 +396,7 @@ export class Registry {
       replaced: replacedSources(this.#parts, name, source, by),
       sources: keptSources(all, needed, failed),
       dockerNode: moveIn === undefined ? records.deploymentsOf(name).dockerNode : moveIn.node,
-      homeNode: homeNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).homeNode : undefined),
+      folderNode: folderNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).folderNode : undefined),
       overrides: overrides ?? records.deploymentsOf(name).overrides,
       formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };

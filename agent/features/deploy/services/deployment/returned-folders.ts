@@ -8,9 +8,9 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 /** Throws if the files cannot be returned now. The node of the folders then keeps trying. */
 export async function awaitReturnedFolders(parts: Parts, name: string, signal: AbortSignal): Promise<void> {
   const { records, nodes, volumes } = parts;
-  const { homeNode = '' } = records.deploymentsOf(name);
-  if (nodes.find(homeNode) === undefined) return;
-  const home = nodes.nameOf(homeNode);
+  const { folderNode = '' } = records.deploymentsOf(name);
+  if (nodes.find(folderNode) === undefined) return;
+  const home = nodes.nameOf(folderNode);
   const postponed = (why: string): Fault =>
     new Fault(errors.serviceUnhealthy, `${name} is removed, but its folders on ${home} lack its files: ${why}`, {
       effect: `Its volumes keep the files, and ${home} copies them to the folders as soon as it can.`,
@@ -18,10 +18,10 @@ export async function awaitReturnedFolders(parts: Parts, name: string, signal: A
     });
   const deadline = systemClock.mono() + LIMITS.returnFoldersMsMax;
   while (records.definitions.local.get(name) === undefined) {
-    const holder = volumes.states().get(name)?.holder ?? homeNode;
-    const offline = [homeNode, holder].find((node) => !nodes.isOnline(node));
+    const holder = volumes.states().get(name)?.holder ?? folderNode;
+    const offline = [folderNode, holder].find((node) => !nodes.isOnline(node));
     if (offline !== undefined) throw postponed(`${nodes.nameOf(offline)} is offline`);
-    const report = await nodes.reports()(homeNode);
+    const report = await nodes.reports()(folderNode);
     const folders = report?.liveFolders?.filter((each) => each.name === name) ?? [];
     if (report !== undefined && folders.length === 0) return;
     const failure = folders.find((each) => each.failure !== undefined)?.failure;

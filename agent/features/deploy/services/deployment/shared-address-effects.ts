@@ -9,12 +9,12 @@ import type { ServiceSpec } from '../public/spec.ts';
 import type { Draft } from './draft.ts';
 
 export function sharedAddressEffects(draft: Draft, spec: ServiceSpec): readonly Effect[] {
-  const { name, current, parts, homeNode } = draft;
+  const { name, current, parts, folderNode } = draft;
   const address = spec.publish?.address;
   const others = sharersOf(parts.records, name, spec).filter((each) => each.spec.replicas > 0);
   if (address === undefined || spec.replicas === 0 || others.length === 0) return [];
   const sharers = [{ name, spec }, ...others];
-  const apps = parts.layouts.supposing(name, spec, homeNode).apps.filter((app) => app.address === address);
+  const apps = parts.layouts.supposing(name, spec, folderNode).apps.filter((app) => app.address === address);
   const hasNewTerms = current?.failover !== spec.failover || current?.on.join() !== spec.on.join();
   const isNew = current?.publish?.address !== address || hasVolumes(current) !== hasVolumes(spec);
   const hasOtherNodes = parts.platform.members.list().length > 1;
@@ -30,16 +30,16 @@ export function sharedAddressEffects(draft: Draft, spec: ServiceSpec): readonly 
   return texts.map((text) => ({ kind: 'address', level: 'notice', subject: name, text }));
 }
 
-function describeMove({ parts: { nodes } }: Draft, { name, group, homeNode }: App, address: string): string[] {
+function describeMove({ parts: { nodes } }: Draft, { name, group, folderNode }: App, address: string): string[] {
   if (group === undefined)
     return [`${name} cannot run on the node of the other apps now, so clients do not reach it at ${address}.`];
   const from = nodes.replicasOf(name)[0]?.node ?? group.node;
   const to = nodes.nameOf(group.node);
   return [
     ...(from === group.node ? [] : [`${name} moves from ${nodes.nameOf(from)} to ${to}, and restarts there.`]),
-    ...(homeNode === undefined || homeNode === group.node
+    ...(folderNode === undefined || folderNode === group.node
       ? []
-      : [`The folders of ${name} on ${nodes.nameOf(homeNode)} cannot be opened while it runs on ${to}.`]),
+      : [`The folders of ${name} on ${nodes.nameOf(folderNode)} cannot be opened while it runs on ${to}.`]),
   ];
 }
 

@@ -39,7 +39,7 @@ test.each([
   ['a new app starts beside the others', [plain('x', 'b'), plain('y', '')], 'bb'],
   ['the oldest app stays', [plain('x', 'a', { created: 2 }), plain('y', 'b', { created: 1 })], 'bb'],
   ['an app with volumes stays', [plain('x', 'a'), stateful('y', 'b'), stateful('z', 'c')], 'bbb'],
-  ['an app with live folders stays', [stateful('x', 'a'), stateful('y', 'b', {}, { homeNode: 'b' })], 'bb'],
+  ['an app with live folders stays', [stateful('x', 'a'), stateful('y', 'b', {}, { folderNode: 'b' })], 'bb'],
   ['the others join an app that is tied', [stateful('x', 'a'), plain('y', 'c', { candidates: ['c'] })], 'cc'],
   ['data outside a volume is not left behind', [stateful('x', 'a'), plain('y', 'c', { dataOn: ['c'] })], 'cc'],
   ['a local volume is not left behind', [stateful('x', 'a'), stateful('y', 'c', { canMove: false })], 'cc'],

@@ -58,12 +58,12 @@ function groupOf(cluster: Cluster, address: string, apps: readonly App[]): reado
 }
 
 /** Returns the node of an app. A new app with live folders starts on their node. */
-const nodeOf = ({ runsOn, homeNode }: App): string | undefined => runsOn[0] ?? homeNode;
+const nodeOf = ({ runsOn, folderNode }: App): string | undefined => runsOn[0] ?? folderNode;
 
 /** Sorts first the apps whose move costs most: those with live folders, then those with volumes, then the oldest. */
 function comparePrecedence(a: App, b: App): number {
-  const weightOf = ({ homeNode, wantsVolumes }: App): number =>
-    2 * Number(homeNode !== undefined) + Number(wantsVolumes);
+  const weightOf = ({ folderNode, wantsVolumes }: App): number =>
+    2 * Number(folderNode !== undefined) + Number(wantsVolumes);
   return weightOf(b) - weightOf(a) || (a.created ?? 0) - (b.created ?? 0) || (a.name < b.name ? -1 : 1);
 }
 

@@ -102,7 +102,7 @@ function isPossible({ app, from, to }: Move): boolean {
   const isFree = app.candidates.includes(to.id) && !app.runsOn.includes(to.id) && !to.sleeps;
   const volumesFollow = !app.wantsVolumes || (app.volumes?.canMove === true && to.canReplicate);
   return (
-    isFree && volumesFollow && app.group === undefined && !app.dataOn.includes(from.id) && app.homeNode !== from.id
+    isFree && volumesFollow && app.group === undefined && !app.dataOn.includes(from.id) && app.folderNode !== from.id
   );
 }
 

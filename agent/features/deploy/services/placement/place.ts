@@ -57,6 +57,8 @@ export interface App {
   /** The nodes on which an app without a replica ran last. Its clients know their addresses. */
   readonly formerNodes?: readonly string[] | undefined;
   /** The node whose project folders show the app's volumes. */
+  readonly folderNode?: string | undefined;
+  /** The node at whose address clients know the app, unless the app must not return there (home.ts). */
   readonly homeNode?: string | undefined;
   readonly wantsVolumes: boolean;
   /** The floating address of an app that should run on one node. */
@@ -124,15 +126,16 @@ export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
 }
 
 /**
- * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers the app's home node, then hosts that have its
- * data, then its former nodes, then servers, then hosts that can replicate, then the least loaded.
+ * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers the node of the app's
+ * live folders, then hosts that have its data, then its home or former nodes, then servers,
+ * then hosts that can replicate, then the least loaded.
  */
 export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
   const drawbacksOf = ({ id, sleeps, isEdge, canReplicate }: Host): number =>
     32 * Number(lacksDevice(app, id)) +
-    16 * Number(app.homeNode !== id) +
+    16 * Number(app.folderNode !== id) +
     8 * Number(!app.dataOn.includes(id)) +
-    4 * Number(app.formerNodes?.includes(id) !== true) +
+    4 * Number(app.homeNode !== id && app.formerNodes?.includes(id) !== true) +
     2 * Number(sleeps || isEdge === true) +
     Number(app.wantsVolumes && !canReplicate);
   const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);
@@ -209,7 +212,9 @@ function placeVolumes(
   const shared = able.find((node) => node === app.group?.node && node !== volumes.arrivedFrom);
   if (shared !== undefined && idsOf(ranked).includes(holder) && (mustLeave || volumes.isUpdating !== true))
     return { holder: shared, nextHolder: shared, standbys, successors };
-  const home = able.find((node) => node === volumes.returnsTo && !crashedOn.includes(node));
+  // A node without a copy gets one during the move. One whose copy lags may have a failing disk or link.
+  const isCurrent = (node: string): boolean => !volumes.standbys.includes(node) || volumes.copies[node] === 'recent';
+  const home = able.find((node) => node === volumes.returnsTo && !crashedOn.includes(node) && isCurrent(node));
   if (home !== undefined && !mustLeave && idsOf(ranked).includes(holder))
     return { holder: home, nextHolder: home, isReturn: true, standbys, successors };
   return { holder: mustLeave ? (nextHolder ?? holder) : holder, nextHolder, standbys, successors };

@@ -62,6 +62,8 @@ export interface Situation extends Plan {
   /** The version that the definition asks for. */
   readonly version: string;
   readonly replicas: readonly ObservedReplica[];
+  /** The home node to which the service's only replica may return now. */
+  readonly returnsTo?: string | undefined;
   /**
    * Returns the reachable nodes that can start a version, best first, whether or not they have a replica. Empty if the
    * version's approval has ended.
@@ -131,6 +133,7 @@ export function plan(situation: Situation): Plan {
   step.recoverFailing();
   step.scaleUp();
   step.roll();
+  step.returnHome();
   const result = step.result();
   assert(result.replicas.length <= situation.count, 'a service gets no more replicas than it asks for');
   return result;
@@ -306,6 +309,21 @@ class Step {
       for (const replica of nextStage(able, wanted, { ...policy, updateParallelism: policy.updateParallelism ?? 1 }))
         update(replica);
     } else if (!outdated.some(update)) misplaced.some(move);
+  }
+
+  /** Moves the only replica back to its home, while it is healthy and no update is under way. */
+  returnHome(): void {
+    const { version, returnsTo } = this.#situation;
+    const [replica] = this.#replicas;
+    if (replica?.standing !== 'up' || replica.isPostponed === true || !isHealthy(replica)) return;
+    const isUpdating =
+      replica.version !== this.#proven[0] || (replica.version !== version && !this.#failed.includes(version));
+    if (!isUpdating && !replica.hasData)
+      this.#assign(
+        replica,
+        replica.version,
+        this.#free(replica.version).find((node) => node === returnsTo),
+      );
   }
 
   result(): Plan {

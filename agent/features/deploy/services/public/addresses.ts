@@ -67,13 +67,22 @@ export function describeNodeAddress(spec: ServiceSpec, node: Host): string | und
   return ports.length === 0 ? hostOf(node) : `${describePorts(ports)} of ${hostOf(node)}`;
 }
 
-/** Says which clients lose a service that leaves `from`, as a clause without a final full stop. Undefined if none do. */
-export function describeClosedAddress(name: string, spec: ServiceSpec, from: Host): string | undefined {
+/**
+ * Says which clients lose a service that leaves `from`, as a clause without a final full stop. Undefined if none do.
+ * `hasFolders` is true if that node has the service's live folders.
+ */
+export function describeClosedAddress(
+  name: string,
+  spec: ServiceSpec,
+  from: Host,
+  hasFolders = false,
+): string | undefined {
   const address = describeNodeAddress(spec, from);
   const local = publishedPorts(spec.containers).flatMap((each) =>
     isLoopback(each.address) ? [String(each.port)] : [],
   );
   const clauses = [
+    ...(hasFolders ? [`the live folders of ${name} on ${from.name} cannot be opened`] : []),
     ...(local.length === 0
       ? []
       : [`programs on ${from.name} no longer reach ${name} at ${describePorts(local)} of 127.0.0.1`]),
@@ -83,7 +92,12 @@ export function describeClosedAddress(name: string, spec: ServiceSpec, from: Hos
 }
 
 /** Returns `describeClosedAddress` as the warnings of a plan. */
-export function closedAddressWarnings(name: string, spec: ServiceSpec, from: Host | undefined): string[] {
-  const clause = from && describeClosedAddress(name, spec, from);
+export function closedAddressWarnings(
+  name: string,
+  spec: ServiceSpec,
+  from: Host | undefined,
+  hasFolders = false,
+): string[] {
+  const clause = from && describeClosedAddress(name, spec, from, hasFolders);
   return clause === undefined ? [] : [`After the move, ${clause}.`];
 }

@@ -76,7 +76,9 @@ const describeMove = ({ name, from, to, needsCopy }: SpreadMove): string =>
 async function planMoves(api: ApiCaller, only?: { name: string; to: string }): Promise<Plan<readonly SpreadMove[]>> {
   const planned = await Array.fromAsync(api.stream('services.spread', { only, dryRun: true }));
   return {
-    steps: planned.map((move) => `move ${describeMove(move)}`),
+    steps: planned.map((move) =>
+      move.from === move.to ? `keep ${move.name} on ${move.to} from now on` : `move ${describeMove(move)}`,
+    ),
     warnings: planned.flatMap(({ warnings = [] }) => warnings),
     resolved: planned,
   };
@@ -85,7 +87,7 @@ async function planMoves(api: ApiCaller, only?: { name: string; to: string }): P
 async function runMoves(planned: readonly SpreadMove[], { operate, output }: Runner): Promise<Outcome<Moved>> {
   const onData = (data: unknown): void => {
     const move = data as SpreadMove;
-    if (move.state === 'moving') output.note(`Moving ${describeMove(move)}.`);
+    if (move.state === 'moving' && move.from !== move.to) output.note(`Moving ${describeMove(move)}.`);
   };
   const hasMoved = (await operate(spreading, spreadingOf(planned), { onData })) as Record<string, boolean>;
   const moves = planned.filter(({ name }) => hasMoved[name]).map((move) => ({ ...move, state: 'moved' }) as const);

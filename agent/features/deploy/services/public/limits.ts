@@ -158,10 +158,21 @@ export const SERVICE_LIMITS = {
   outageGraceMs: 90 * SECOND,
   /** How long replicas stay assigned to a node after its agent has shut down cleanly, as for an update of roboNet. */
   stoppedGraceMs: MINUTE,
+  /** How long a node must have worked before an app returns to it. Each repeated failure makes this four times as long. */
+  steadyMsMin: MINUTE,
+  /** The longest time for which a node that keeps failing must have worked before an app returns to it. */
+  steadyMsMax: 4 * HOUR,
+  /** How long a node's failure delays the return of its apps after a further failure. */
+  failureMemoryMs: 24 * HOUR,
+  /** How long an app's return may be due before `status` fails, and be prevented before the problem is critical. */
+  returnMsMax: MINUTE,
+  /** How long an app's home node may be offline or drained before `status` fails because the app has another address. */
+  awayFromHomeMs: 10 * MINUTE,
   /** How long an agent that has just started waits for other members before it acts without them. */
   startupGraceMs: 15 * SECOND,
   /**
-   * How long an agent that has just started waits for a member that has a service's data. After a power cut of all
+   * How long an agent that has just started waits for a member that has a service's data or is its home.
+   * After a power cut of all
    * nodes, some boot much later than others.
    */
   bootGraceMs: 3 * MINUTE,

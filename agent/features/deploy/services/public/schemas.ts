@@ -98,6 +98,7 @@ export type ReplicaStatus = z.infer<typeof replicaStatus>;
 export const nodeReport = z.object({
   refusal: z.string().nullable(),
   specFormat: z.int().optional().describe('of the definitions that it reads'),
+  isShuttingDown: z.boolean().optional().describe('only from a node to which an app is about to return'),
   lacksImagesOf: z.array(serviceName).optional().describe('services that could move to it, but not start there yet'),
   liveFolders: z
     .array(z.object({ name: serviceName, failure: z.string().optional() }))

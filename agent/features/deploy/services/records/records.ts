@@ -16,6 +16,7 @@ import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
 import { type RolloutStatus, rolloutStatus } from './rollout-status.ts';
+import { home } from '../placement/home.ts';
 import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 
@@ -113,6 +114,8 @@ export const placement = z.object({
   attempt: z.int().optional(),
   /** The nodes on which the service crashed after its volumes moved; see placement/arrival.ts. */
   arrival: z.object({ version: z.string(), crashedOn: names }).optional(),
+  /** Set only for an app whose clients or live folders depend on its node. */
+  home: home.optional(),
   /** The memory that the service's largest replica uses. */
   memoryBytes: z.number().min(0).optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
@@ -192,8 +195,8 @@ export const deployments = z.object({
   formerNodes: names.optional(),
   /** The node on which Docker ran the app before it moved in. */
   dockerNode: z.string().optional(),
-  /** The node whose project folders show the app's volumes. The app starts there, and returns there after a failover. */
-  homeNode: z.string().optional(),
+  /** The node whose project folders show the app's volumes. The app starts there, and that node becomes its home. */
+  folderNode: z.string().optional(),
 });
 export type Deployments = z.infer<typeof deployments>;
 

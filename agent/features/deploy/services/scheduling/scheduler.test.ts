@@ -29,7 +29,11 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
   };
   const scheduler = new Scheduler({
     platform: {
-      members: { online: () => members.filter(({ liveness }) => liveness === 'up'), hasFailed: () => true },
+      members: {
+        list: () => [],
+        online: () => members.filter(({ liveness }) => liveness === 'up'),
+        hasFailed: () => true,
+      },
       store: { transact },
       node: { record: vi.fn(), ownStatus: () => ({}) },
     },
@@ -38,6 +42,7 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
       placements: { local: { get: () => undefined, list: () => ({ entries: [] }) } },
       placementOf: () => placement,
       hasFolder: () => false,
+      deploymentsOf: () => ({}),
       definitions: { local: new Map([['db', { revision: 1 }]]) },
       deployments: { local: new Map() },
     },

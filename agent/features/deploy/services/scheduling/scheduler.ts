@@ -33,7 +33,10 @@ import { Postponements, type Verdicts, withoutPostponedUpdate } from './postpone
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { containerChanges } from '../replicas/container-changes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { Homes } from './homes.ts';
+import { stoppedGraceOf } from './shutdowns.ts';
 import { nextLastNodes } from './last-nodes.ts';
+import { waitsForReboot } from '../placement/home.ts';
 import { nextArrival } from '../placement/arrival.ts';
 
 const REASON_CHARACTERS_MAX = 500;
@@ -43,7 +46,7 @@ type Responses = ReadonlyMap<string, NodeReport | undefined>;
 
 /** The nodes that must be queried before a decision can be written. */
 interface Unasked {
-  /** The nodes that would get a replica, and have not reported yet. */
+  /** The nodes that would get a replica or are the service's home, and have not reported yet. */
   readonly hosts?: readonly string[];
   /** By node, the update or move of a running replica, which that node may postpone. */
   readonly interruptions?: ReadonlyMap<string, Interruption>;
@@ -53,6 +56,7 @@ export class Scheduler {
   readonly #parts: Parts;
   readonly #registry: Registry;
   readonly #postponements: Postponements;
+  readonly #homes: Homes;
   readonly #memory = new MemoryUse();
   /** Serializes decisions, because each must see the ports and the memory that the previous decision has taken. */
   readonly #decisions = new Mutex();
@@ -71,6 +75,7 @@ export class Scheduler {
     this.#parts = parts;
     this.#registry = registry;
     this.#postponements = new Postponements(parts);
+    this.#homes = new Homes(parts);
   }
 
   /**
@@ -85,6 +90,7 @@ export class Scheduler {
     for (const { aid } of online) this.#seenAt.set(aid, systemClock.mono());
     const quorum = platform.node.ownStatus().mesh?.quorum ?? 0;
     if (online.filter(({ voter }) => voter).length < quorum) this.#cutOffAt = systemClock.mono();
+    this.#homes.watchNodes(systemClock.mono() - this.#cutOffAt >= LIMITS.startupGraceMs);
     if (!online.some(({ self, leader }) => self && leader)) return;
     const placed = layouts.current();
     const marking = this.#settled.has(placed) ? [] : [permissions.addMissingMarks()];
@@ -178,13 +184,15 @@ export class Scheduler {
       replicas: observed,
       policy: spec,
       attempt: before.attempt ?? 0,
+      returnsTo: before.home?.absence === 'ready' ? before.home.node : undefined,
       candidates: (version: string) => fitting.get(version) ?? [],
     };
     const planFor = (replicas: typeof observed): GlobalPlan =>
       isGlobal(spec) ? this.#planGlobal({ ...situation, replicas }, known) : plan({ ...situation, replicas });
     const planned = planFor(observed);
     const hosts = planned.replicas.map(({ node }) => node);
-    const unasked = hosts.filter((node) => !responses.has(node));
+    const homes = [before.home?.node, records.deploymentsOf(name).folderNode].filter((node) => node !== undefined);
+    const unasked = [...new Set([...hosts, ...homes])].filter((node) => !responses.has(node));
     if (unasked.length > 0) return { hosts: unasked };
     const interruptions = this.#interruptionsBy(name, planned, observed, planFor);
     if (interruptions.keys().some((node) => !verdicts.has(node))) return { interruptions };
@@ -207,6 +215,9 @@ export class Scheduler {
     const lastNodes = nextLastNodes(before, hosts, spec);
     if (lastNodes.length === 0) delete next.lastNodes;
     else next.lastNodes = lastNodes;
+    const home = this.#homes.next(name, spec, next, (node) => responses.get(node));
+    if (home === undefined) delete next.home;
+    else next.home = home;
     if (!isDeepStrictEqual(next, before)) await this.#write(entry, before, next);
     return {};
   }
@@ -332,9 +343,10 @@ export class Scheduler {
     const isLeftBehind = this.#parts.layouts.groupOf(name)?.anchor !== undefined && !records.hasFolder(id, name);
     if (isLeftBehind && node.liveness !== 'suspect') return 'lost';
     const seenAt = this.#seenAt.get(id);
-    const unseenMs = this.#parts.records.hasFolder(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
+    const isAwaited = records.hasFolder(id, name) || waitsForReboot(wanted, records.placementOf(name).home, id);
+    const unseenMs = isAwaited ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
     const graceMs = Math.max(
-      node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0,
+      node.liveness === 'stopped' ? stoppedGraceOf(this.#parts, node, name, wanted) : 0,
       seenAt === undefined ? unseenMs : 0,
     );
     const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));

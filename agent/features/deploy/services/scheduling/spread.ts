@@ -38,7 +38,9 @@ export async function* spreadApps(
   const chosen = only === undefined ? await planMoves(parts) : await planChosenMove(parts, only.name, only.to);
   const moves = chosen.map((move) => ({ ...move, from: nodes.nameOf(move.fromId), to: nodes.nameOf(move.toId) }));
   const planned = (move: PlannedMove): SpreadMove => {
-    const warnings = closedAddressWarnings(move.name, records.find(move.name).value.spec, nodes.find(move.fromId));
+    const from = move.fromId === move.toId ? undefined : nodes.find(move.fromId);
+    const hasFolders = records.deploymentsOf(move.name).folderNode === move.fromId;
+    const warnings = closedAddressWarnings(move.name, records.find(move.name).value.spec, from, hasFolders);
     return { ...move, warnings, state: 'planned' };
   };
   platform.policy.check(
@@ -76,8 +78,8 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
 }
 
 /**
- * Plans the move of one app to a node that the owner has chosen, together with the apps that share its address. Returns
- * no move if it runs there.
+ * Plans the move of one app to a node that the owner has chosen, together with the apps that share its address. If it
+ * runs there, the move only makes that node its home, and there is no move if it is its home already.
  */
 async function planChosenMove(
   { platform, records, nodes, layouts }: Parts,
@@ -90,7 +92,8 @@ async function planChosenMove(
   const choose = `Choose its nodes with \`robonet app up --on NODE\`.`;
   if (isGlobal(spec)) throw refused(`${name} is global: each of its nodes runs its own copy`, choose);
   if (second !== undefined) throw refused(`${name} runs on several nodes`, choose);
-  if (replica?.node === to.aid) return [];
+  const isHome = (records.placementOf(name).home?.node ?? to.aid) === to.aid;
+  if (replica?.node === to.aid) return isHome ? [] : [{ name, fromId: to.aid, toId: to.aid, needsCopy: false }];
   if (!isSelected(to, spec)) throw refused(`${name} is tied to ${nodes.withNames(spec).on.join(' or ')}`, choose);
   if (replica === undefined) throw refused(`${name} is not running`, advise`Run ${startApp(name)} first.`);
   if (!nodes.isOnline(replica.node))
@@ -118,6 +121,7 @@ export async function moveApp(parts: Parts, move: PlannedMove, { principal, sign
   // Check the rights again, because a member may have written the operation's input itself.
   platform.policy.check(principal, [permissions.touchOf(name, 'move it')]);
   if (hasVolumes(spec)) await platform.as(principal).api.call('volumes.move', { volume: name, to: toId }, { signal });
+  else if (move.fromId === toId) await reassign(parts, move);
   else {
     const holds = await platform.use('holds');
     await holds.wait(move.fromId, interruptionByMove(name), { signal });
@@ -132,25 +136,33 @@ export async function moveApp(parts: Parts, move: PlannedMove, { principal, sign
 }
 
 /**
- * Moves a replica without volumes by editing its placement. The scheduler then leaves it there, as on any node that can
- * run it.
+ * Moves a replica without volumes by editing its placement, and makes the new node its home. The scheduler then leaves
+ * it there, as on any node that can run it.
  */
 async function reassign({ platform, records }: Parts, { name, from, fromId, toId }: PlannedMove): Promise<void> {
   const stored = await records.placements.get(name);
   const hosts = stored?.value.replicas.map(({ node }) => node) ?? [];
   if (hosts.includes(toId) && !hosts.includes(fromId)) return;
+  const stays = fromId === toId;
   // The published list of folders can be minutes old.
-  const folders = await platform.rpc.call(fromId, 'services.folders', {});
-  if (stored === undefined || !hosts.includes(fromId) || hosts.includes(toId)) throw conflict(name);
+  const folders = stays ? [] : await platform.rpc.call(fromId, 'services.folders', {});
+  if (stored === undefined || !hosts.includes(fromId) || (hosts.includes(toId) && !stays)) throw conflict(name);
   if (folders.some((folder) => folder.name === name))
     throw new Fault(errors.serviceDefinitionRefused, `${name} has begun to keep data outside a volume on ${from}`, {
       effect: 'It stays there, and no further app was moved.',
       ...advise`Run ${SPREAD_APPS} again.`,
     });
+  const { home } = stored.value;
   const replicas = stored.value.replicas.map((each) => (each.node === fromId ? { ...each, node: toId } : each));
   const { succeeded } = await platform.store.transact({
     checks: [{ kind: 'revision', key: KEYS.placements + name, equals: stored.revision }],
-    writes: [putPlacement(name, { ...stored.value, replicas })],
+    writes: [
+      putPlacement(name, {
+        ...stored.value,
+        replicas,
+        ...(home && { home: { node: toId } }),
+      }),
+    ],
   });
   if (!succeeded) throw conflict(name);
 }

@@ -7,9 +7,12 @@ import { dependantItems, holdingItem, type Item } from '#agent/platform/inventor
 import { isOnlineIn, type Outlook } from '#agent/platform/inventory/outlook.ts';
 import { TASKS_OFF } from '#agent/platform/workloads/eligibility.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import { VOLUME_LIMITS } from '#agent/features/deploy/volumes/public/limits.ts';
+import { waitsForReboot } from '../placement/home.ts';
 import { describeClosedAddress } from '../public/addresses.ts';
 import type { DataFolder } from '../public/schemas.ts';
 import { variablesOn } from '../records/node-selectors.ts';
@@ -124,11 +127,7 @@ function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Compar
   const isCaused = ({ from }: Departure): boolean =>
     outlook.edits.get(from.aid)?.change !== undefined || before.hosts.includes(from.aid);
   const departures = after.departures.filter(isCaused);
-  const items = departures.map((departure) => departureItem(outlook, app, departure, after));
-  for (const { from, to } of departures) {
-    const text = to && describeClosedAddress(name, spec, from);
-    if (text !== undefined) items.push({ kind: 'address', name, impact: 'moves', text });
-  }
+  const items = departures.flatMap((departure) => itemsOfDeparture(parts, outlook, app, departure, after));
   for (const { node, reasons } of after.stranded) {
     if (before.stranded.some((each) => each.node.aid === node.aid)) continue;
     const text = `${name} stays on ${node.name}, but cannot be changed or restarted until a node suits it (${node.name}: ${reasons.join(', ')})`;
@@ -153,6 +152,32 @@ function appItems(parts: Parts, outlook: Outlook, { app, before, after }: Compar
     items.push({ kind: 'restart', name, impact: 'starts', text });
   }
   return departures.length > 0 ? items : [...items, ...deviceItems(outlook, app)];
+}
+
+/** Says where a replica goes, and what cannot reach it afterwards. */
+function itemsOfDeparture(
+  { records }: Parts,
+  outlook: Outlook,
+  app: App,
+  departure: Departure,
+  after: Placement,
+): readonly Item[] {
+  const { name, spec } = app;
+  const { from, to } = departure;
+  if (to === undefined) return [departureItem(outlook, app, departure, after)];
+  const { change, isReboot = false } = outlook.edits.get(from.aid) ?? {};
+  const { home } = records.placementOf(name);
+  if (isReboot && waitsForReboot(spec, home, from.aid)) {
+    const wait = formatDuration(VOLUME_LIMITS.rebootWaitMs);
+    const why = `it waits for the reboot, and moves to ${to.name} only after ${wait}`;
+    return [{ kind: 'app', name, ...stopOf(outlook, name, from, why) }];
+  }
+  const moving = departureItem(outlook, app, departure, after);
+  const closed = describeClosedAddress(name, spec, from, records.deploymentsOf(name).folderNode === from.aid);
+  if (closed === undefined) return [moving];
+  const returns = home?.node === from.aid && (change === 'stop' || change === 'drain');
+  const text = returns ? `until ${name} returns to ${from.name}, ${closed}` : closed;
+  return [moving, { kind: 'address', name, impact: 'moves', text }];
 }
 
 function departureItem(outlook: Outlook, app: App, departure: Departure, after: Placement): Item {

@@ -19,7 +19,8 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Definition } from '../records/records.ts';
 import { isPrivileged, versionOf } from '../public/versions.ts';
 import { followedDevicesOf, lackedDevices, staysWithPaths } from '../placement/devices.ts';
-import { leftDockerAddress, unfinishedMove } from './from-docker.ts';
+import { AwayFromHome } from './away-from-home.ts';
+import { unfinishedMove } from './from-docker.ts';
 import { deviceProblems, missingDevice, outOfReach } from './device-problems.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
@@ -86,12 +87,14 @@ export function stallOf(
 export class Problems {
   readonly #parts: Parts;
   readonly #obligations: Obligations;
+  readonly #awayFromHome: AwayFromHome;
   /** Since when each service has lacked replicas. */
   #shortSince = new Map<string, number>();
 
   constructor(parts: Parts, obligations: Obligations) {
     this.#obligations = obligations;
     this.#parts = parts;
+    this.#awayFromHome = new AwayFromHome(parts);
   }
 
   list({ replicas }: NodeReport): readonly Problem[] {
@@ -107,6 +110,7 @@ export class Problems {
       : [
           ...this.#degraded(entries),
           ...this.#uneven(),
+          ...this.#awayFromHome.problems(entries),
           ...entries.flatMap((entry) =>
             [
               ...this.#ofDefinition(entry),
@@ -115,7 +119,6 @@ export class Problems {
               ...localData(this.#parts, entry.key, entry.value.spec),
               ...ulimits(entry),
               ...unfinishedMove(entry),
-              ...leftDockerAddress(this.#parts, entry.key, entry.value.spec),
               ...passwordsOf(entry.key, entry.value.spec),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),
@@ -174,16 +177,18 @@ export class Problems {
   }
 
   /**
-   * Returns a notice if the apps are spread unevenly. Apps do not move back by themselves after a failover, because
-   * each move restarts an app.
+   * Returns a notice if the apps are spread unevenly. An app without a home does not move back by itself after a
+   * failover, because each move restarts it.
    */
   #uneven(): readonly Problem[] {
-    const { platform, layouts } = this.#parts;
+    const { platform, records, layouts } = this.#parts;
     const code = 'SERVICES_UNEVEN';
     if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster()))
       return [];
     // After the missing node's return, the apps would have to move again.
     if (platform.members.list().some(isMissing)) return [];
+    const isReturning = (name: string): boolean => records.placementOf(name).home?.absence !== undefined;
+    if (records.all().some(({ key }) => isReturning(key))) return [];
     const advice = advise`Run ${SPREAD_APPS}, which restarts those that move. To leave them where they are, run ${acceptance(code)}.`;
     const text = 'the apps are spread unevenly over the nodes';
     return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];

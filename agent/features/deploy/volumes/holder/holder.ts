@@ -20,7 +20,7 @@ import { acceptsLoss, completeStandbysOf, withCompleteStandbys } from '../lease/
 import { isNodeSet } from '../public/node-sets.ts';
 import { GroupUpdates } from './group-updates.ts';
 import { HeldSyncs } from './held-syncs.ts';
-import { handedOver, needsNoLease } from '../lease/lease.ts';
+import { awaitingReboot, handedOver, needsNoLease } from '../lease/lease.ts';
 import type { Gap } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
@@ -31,6 +31,7 @@ import {
   trialOf,
   type VolumeSet,
   volumesOfKind,
+  withBrokenHolders,
   withFork,
   type Mark,
   withoutTrial,
@@ -83,6 +84,10 @@ export class Holder {
   #mayHaveFence = true;
   #isSyncedSinceStop = false;
   #moveFailedAt = -Infinity;
+  /** True once this agent has opened the volumes on a working disk, so that the wait for its reboot can end. */
+  #isReady = false;
+  /** True once this agent has begun to record its node's reboot. */
+  #isRebooting = false;
   readonly #createdAt = sinceBoot();
   readonly #predecessor: string | undefined;
 
@@ -166,6 +171,7 @@ export class Holder {
       await disk.runExclusive(async () => {
         if (this.#set.record.epoch !== this.epoch) return;
         await openLive(this.#set);
+        this.#isReady ||= !parts.pool.isDiskFull;
         const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
         // Unlike a round's snapshot, this one syncs, and does not wait for the write budget of an SD card.
         if (isIdle && !this.#isSyncedSinceStop) await this.snapshotOfStopped();
@@ -249,8 +255,8 @@ export class Holder {
 
   async attach(volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait> {
     const { lease, entry } = this.#set;
-    if (!lease.hasWritten(entry.revision) && !lease.isPinned && lease.binding === undefined)
-      await this.renewal.step().catch(() => undefined); // reported below
+    const needsWrite = !lease.hasWritten(entry.revision) || entry.value.rebootSnapshot !== undefined;
+    if (needsWrite && !lease.isPinned && lease.binding === undefined) await this.renewal.step().catch(() => undefined); // reported below
     return (
       this.#obstacle() ??
       this.#set.disk.runExclusive(async () => {
@@ -275,10 +281,12 @@ export class Holder {
   /**
    * Moves the volumes to the node `to`. The service keeps running until that node has nearly everything, and starts
    * here again if the move fails. Returns null once the volumes have moved, or else the hold that keeps them here. A
-   * shutdown of the node waits for no hold. `isChosen` is true if the owner asks for the move.
+   * shutdown of the node waits for no hold. `isChosen` is true if the owner asks for the move. The owner may also
+   * choose this node, which then only becomes the app's home.
    */
   async handOver(to: string, isChosen = false): Promise<Postponement | null> {
     const { parts, service, disk, fence } = this.#set;
+    if (to === this.#set.self) return this.#set.write((record) => ({ ...record, chosenHolder: to })).then(() => null);
     const name = nameOf(parts, to);
     const checkHolds = async (): Promise<Postponement | null> =>
       fence.isStopping ? null : postponementOfMove(this.#set);
@@ -546,7 +554,8 @@ export class Holder {
    * no standby takes over by itself, so its syncs need not wait for the next agent.
    */
   async pause(): Promise<void> {
-    if (needsNoLease(this.#set.record) || !this.#mayPause) return;
+    const { record } = this.#set;
+    if (needsNoLease(record) || !this.#mayPause || record.rebootSnapshot !== undefined) return;
     await this.#set.write((record) => ({ ...withCompleteStandbys(record, []), isPaused: true }));
     this.syncs.applyGate();
   }
@@ -569,6 +578,8 @@ export class Holder {
       return new Wait('standby', `waiting for ${nameOf(parts, awaited)} to confirm that it has not taken over`);
     if (lease.mayStart(record, sinceBoot())) return null;
     if (record.waitMs > 0) return new Wait('lease', "waiting until the lease of its volumes' former holder has ended");
+    if (record.rebootSnapshot !== undefined && !this.#isReady)
+      return new Wait('busy', 'opening its volumes after the reboot');
     const [unaware] = record.unawareHolders ?? [];
     if (unaware !== undefined && lease.lacksDevices) {
       const name = nameOf(parts, unaware);
@@ -615,6 +626,7 @@ export class Holder {
     try {
       if (to === undefined) return await this.#sendLastChanges();
       if ((await this.#set.findFileBeside()) !== undefined) return;
+      if (await this.#waitsForReboot()) return await this.#awaitReboot();
       await this.handOver(to);
       // The new holder may need this node's vote to confirm its epoch and to be assigned the service.
       const { parts, record } = this.#set;
@@ -622,6 +634,31 @@ export class Holder {
     } finally {
       await this.#closeFence();
     }
+  }
+
+  /** No standby may take over by itself from a holder with devices, so such volumes move now if they can. */
+  async #waitsForReboot(): Promise<boolean> {
+    const { plans, platform } = this.#set.parts;
+    if (plans.get(this.#set.service)?.waitsForReboot !== true) return false;
+    if (this.renewal.hasDiskFailed || this.#followsDevices()) return false;
+    return platform.workloads.services.isSystemRebooting();
+  }
+
+  /** Keeps the volumes through a reboot, and lets a standby with every change take over if this node stays away. */
+  async #awaitReboot(): Promise<void> {
+    const set = this.#set;
+    const { parts, self } = set;
+    const send = async (): Promise<void> => {
+      const snapshot = await this.snapshotOfStopped();
+      const reachable = set.record.standbys.filter((node) => isOnline(parts, node));
+      await Promise.allSettled(reachable.map((node) => this.replicator.flush(node)));
+      const hasSuccessor = reachable.some((node) => this.replicator.has(node, snapshot));
+      // Otherwise nobody could take over, and a pinned record lets the service start without a quorum.
+      if (!hasSuccessor || !hasVotersForFailover(parts, { holder: self, standbys: [] })) return;
+      this.#isRebooting = true;
+      await set.write((record) => awaitingReboot(record, snapshot));
+    };
+    await this.#exclusive(STOPPING, () => this.#whileStopped(send, { keepsFence: true }));
   }
 
   /**
@@ -639,8 +676,13 @@ export class Holder {
     await this.#exclusive(STOPPING, () => this.#whileStopped(send, { keepsFence: true }));
   }
 
-  #wanted(record: VolumeSet): VolumeSet {
-    const next = this.#wantedWithoutList(record);
+  #wanted(stored: VolumeSet): VolumeSet {
+    const { rebootSnapshot, ...record } = stored;
+    // If the disk is missing after the reboot, a standby can still take over.
+    if (rebootSnapshot !== undefined && (this.#isRebooting || !this.#isReady)) return stored;
+    const { brokenHolder } = this.#set;
+    const replaced = brokenHolder?.epoch === this.epoch ? brokenHolder.node : undefined;
+    const next = this.#wantedWithoutList(withBrokenHolders(record, replaced));
     const complete = this.#isListWanted(next) ? this.syncs.standbys.wanted(record, next.standbys) : [];
     // Nobody would take over, so a lease could only stop the service. The owner may still replace a failed disk's data.
     const isPinned = next.isPinned || (complete.length === 0 && !acceptsLoss(next) && !this.renewal.hasDiskFailed);

@@ -4,6 +4,7 @@ import { parseSnapshot } from '../public/snapshot-id.ts';
 
 const copy = (node, id = '1-5-0', ageMs = 12_000) => ({ node, newest: parseSnapshot(id), ageMs });
 const degraded = { isDegraded: true };
+const rebooted = { record: { rebootSnapshot: '1-5-0' }, holder: 'down', silenceMs: 180_000 };
 
 test.each([
   ['a holder has been silent for a lease', {}, 'take-over'],
@@ -31,6 +32,14 @@ test.each([
   ['another copy is newer', { survey: { copies: [copy('b'), copy('c', '1-6-0')] } }, 'none'],
   ['a newer copy has no age', { survey: { copies: [copy('c', '1-6-0', null), copy('b')] } }, 'take-over'],
   ['its copy is too old', { survey: { copies: [copy('b', '1-5-0', 61_000)] } }, 'none'],
+  ['the holder reboots', { ...rebooted, silenceMs: 179_000 }, 'none'],
+  ['it stays away after its reboot', { ...rebooted, survey: { copies: [copy('b', '1-5-0', null)] } }, 'take-over'],
+  ['it is back, but has not opened its volumes', { ...rebooted, survey: { holderResponds: true } }, 'take-over'],
+  [
+    "its copy lacks the rebooting holder's last changes",
+    { ...rebooted, survey: { copies: [copy('b', '1-4-0')] } },
+    'none',
+  ],
   ['another is preferred', { survey: { copies: [copy('c'), copy('b')] } }, 'prepare'],
   ['that one does not act', { now: 4_000, silenceMs: 14_000, survey: { copies: [copy('c'), copy('b')] } }, 'take-over'],
 ])("a standby's step if %s", (_, { record, survey, ...facts }, kind) => {

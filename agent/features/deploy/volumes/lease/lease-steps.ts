@@ -1,8 +1,9 @@
 /** The next step of a holder that keeps its lease, and of a standby that may take over. Pure. */
 import { isRecent, type StandbyCopy } from './choices.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
+import { parseSnapshot } from '../public/snapshot-id.ts';
 import type { VolumeSet } from '../public/records.ts';
-import { newestOf } from '../model/snapshots.ts';
+import { compareSnapshots, newestOf } from '../model/snapshots.ts';
 
 export interface RenewalFacts {
   readonly record: Pick<VolumeSet, 'isDegraded' | 'isPinned' | 'waitMs'>;
@@ -54,7 +55,7 @@ export interface Survey {
 export interface StandbyFacts {
   readonly self: string;
   readonly now: number;
-  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPaused' | 'isPinned' | 'standbys'>;
+  readonly record: Pick<VolumeSet, 'isDegraded' | 'isPaused' | 'isPinned' | 'rebootSnapshot' | 'standbys'>;
   readonly revision: number;
   /** This agent has read the record with a quorum, so it can promise. */
   readonly isCurrent: boolean;
@@ -85,11 +86,12 @@ export function decideStandby(facts: StandbyFacts): StandbyStep {
   if (!facts.isCurrent) return { kind: 'read' };
   if (!facts.isWanted || !facts.eligible.includes(self) || record.isPinned || record.isPaused) return { kind: 'none' };
   // The fence of a holder whose agent waits for its disk still renews the lease, whatever the failure detector says.
-  const isSilent = facts.silenceMs >= LIMITS.silenceMsMin && !facts.isReconnecting;
+  const silenceMsMin = record.rebootSnapshot === undefined ? LIMITS.silenceMsMin : LIMITS.rebootWaitMs;
+  const isSilent = facts.silenceMs >= silenceMsMin && !facts.isReconnecting;
   if (facts.holder !== 'failed' && !isSilent) return { kind: 'none' };
   if (survey?.revision !== revision) return { kind: 'survey' };
   const copies = survey.copies.filter(({ node }) => facts.eligible.includes(node));
-  const rank = successorsAmong(copies).indexOf(self);
+  const rank = successorsAmong(copies.filter((copy) => isUsable(copy, record))).indexOf(self);
   const dueAt = lostAt(facts, survey);
   if (rank < 0 || dueAt === undefined) return { kind: 'none' };
   // Standbys can disagree about the order, so the others follow the preferred one after a while.
@@ -99,7 +101,8 @@ export function decideStandby(facts: StandbyFacts): StandbyStep {
 
 /** Returns the time at which the holder counts as lost unless it renews its lease. Undefined if it may be working. */
 function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey): number | undefined {
-  if (holder === 'failed') return survey.at;
+  // A holder that reboots runs nothing until it has changed the record.
+  if (holder === 'failed' || record.rebootSnapshot !== undefined) return survey.at;
   // A holder with a quorum would mark the record as degraded. The wait counts from the last promise, so an earlier
   // takeover would start nothing sooner, and would kill a service that may yet go on.
   if (!record.isDegraded)
@@ -109,9 +112,22 @@ function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey
   return holder === 'down' ? survey.at + LIMITS.responseMsMax : undefined;
 }
 
-/** The nodes that have the newest of the recent copies, in the given order. */
+/** Whether the copy lacks nothing of a holder that reboots. Its age then does not matter. */
+export function hasRebootSnapshot(
+  { newest }: Pick<StandbyCopy, 'newest'>,
+  { rebootSnapshot }: Pick<VolumeSet, 'rebootSnapshot'>,
+): boolean {
+  if (newest === undefined || rebootSnapshot === undefined) return false;
+  const last = parseSnapshot(rebootSnapshot);
+  return newest.epoch === last.epoch && compareSnapshots(newest, last) >= 0;
+}
+
+/** Whether a standby may take over by itself with this copy. */
+export const isUsable = (copy: Omit<StandbyCopy, 'node'>, record: Pick<VolumeSet, 'rebootSnapshot'>): boolean =>
+  record.rebootSnapshot === undefined ? isRecent(copy) : hasRebootSnapshot(copy, record);
+
+/** The nodes that have the newest of these copies, in the given order. */
 function successorsAmong(copies: readonly StandbyCopy[]): readonly string[] {
-  const recent = copies.filter(isRecent);
-  const best = newestOf(recent.flatMap(({ newest }) => newest?.id ?? []));
-  return recent.flatMap(({ node, newest }) => (newest !== undefined && newest.id === best?.id ? [node] : []));
+  const best = newestOf(copies.flatMap(({ newest }) => newest?.id ?? []));
+  return copies.flatMap(({ node, newest }) => (newest !== undefined && newest.id === best?.id ? [node] : []));
 }

@@ -27,7 +27,7 @@ export const needsNoLease = (set: VolumeSet): boolean => set.isPinned && !isBoun
 export const termsOf = ({ id, epoch, holder, standbys }: VolumeSet): string => [id, epoch, holder, standbys].join(' ');
 
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
-export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
+export function handedOver({ rebootSnapshot: _ended, ...set }: VolumeSet, to: string, base: string | null): VolumeSet {
   const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];
   return {
     ...withCompleteStandbys(set, []),
@@ -40,6 +40,14 @@ export function handedOver(set: VolumeSet, to: string, base: string | null): Vol
     isPaused: false,
     isDegraded: false,
   };
+}
+
+/**
+ * The record of a holder that reboots, whose standbys have the stopped service's last snapshot. It lists no complete
+ * standby, so that a standby of an earlier release does not take over.
+ */
+export function awaitingReboot(set: VolumeSet, rebootSnapshot: string): VolumeSet {
+  return { ...withCompleteStandbys(set, []), rebootSnapshot, isPinned: false, isPaused: false };
 }
 
 /** The record after a standby has taken over without the holder's help. */
@@ -158,7 +166,7 @@ export class Lease {
   }
 
   mayStart(set: VolumeSet, now: number): boolean {
-    if (set.holder !== this.#self || set.waitMs > 0) return false;
+    if (set.holder !== this.#self || set.waitMs > 0 || set.rebootSnapshot !== undefined) return false;
     const isOwnEpoch = this.#written?.epoch === set.epoch || this.#binding?.epoch === set.epoch;
     return this.#isPinned || (isOwnEpoch && now < (this.deadline ?? 0));
   }
@@ -219,6 +227,7 @@ export class Lease {
     assert(next.epoch >= set.epoch, 'the epoch never falls');
     assert(next.holder === set.holder || next.epoch > set.epoch, 'an epoch has one holder');
     assert(!next.standbys.includes(next.holder), 'the holder is not its own standby');
+    assert(next.rebootSnapshot === undefined || !next.isPinned, 'a pinned holder starts without writing the record');
     if (next.epoch !== set.epoch) return this.#release();
     const listed = this.completeStandbys;
     this.#completeStandbys = listed && [...new Set([...listed, ...completeStandbysOf(next)])];

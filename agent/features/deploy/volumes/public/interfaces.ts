@@ -45,12 +45,16 @@ export interface AddressGroup {
   readonly order: readonly string[];
 }
 
+export interface HolderState extends Pick<VolumeState, 'canMove' | 'isChosen'>, Pick<VolumeSet, 'brokenHolders'> {
+  readonly node: string;
+}
+
 /** Where a service's volumes should be. */
 export interface VolumeLayout {
   /** The present holder, or `nextHolder` if the present holder must hand over. */
   readonly holder: string;
   readonly nextHolder: string | undefined;
-  /** True if the holder hands over only because `nextHolder` has the live folders. */
+  /** True if the holder hands over only because `nextHolder` is the app's home. */
   readonly isReturn?: boolean;
   readonly standbys: readonly string[];
   /** The standbys that can run the service, best first. Of those with the newest copy, the first takes over. */
@@ -75,7 +79,11 @@ export interface VolumePlan {
   /** True if a container can write a single file of a volume, whose folder is then not in that volume. */
   readonly mountsFile?: boolean | undefined;
   /** The node whose project folders show these volumes, if any. */
+  readonly folderNode?: string | undefined;
+  /** The node at whose address clients know the service, if any. */
   readonly homeNode?: string | undefined;
+  /** True if the volumes stay on their holder while it reboots. */
+  readonly waitsForReboot?: boolean;
   /** The identities of the only nodes that may run the service. Empty if all nodes may. */
   readonly on: readonly string[];
   /**
@@ -267,7 +275,7 @@ export interface Volumes {
    */
   onChange(listener: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
-  holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
+  holderOf(service: string): HolderState | undefined;
   /** Whether the holder reports files that the service has saved beside a mounted file. False without a response. */
   hasFilesBeside(service: string): Promise<boolean>;
   /** Returns why no standby would take over if the holder failed now, or null if one would. */

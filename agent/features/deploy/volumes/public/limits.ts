@@ -61,7 +61,9 @@ export const VOLUME_LIMITS = {
   compareMs: 10 * SECOND,
   /** How long a pinned holder waits after a reboot for standbys that were offline before. */
   rejoinMs: 30 * SECOND,
-  /** How long volumes stay on a new holder before they return to the node of their live folders, which may be shutting down. */
+  /** How long an app that keeps its address or its live folders waits for a node that reboots. It then fails over. */
+  rebootWaitMs: 3 * MINUTE,
+  /** How long volumes stay on a new holder before they return to their app's home node, which may be shutting down. */
   returnDelayMs: 30 * SECOND,
   /** How long a move waits for volumes that follow another app to the node of their shared address. */
   followMsMax: 30 * MINUTE,

@@ -149,8 +149,16 @@ export const volumeSet = z.object({
   /** A counter that rises with each new holder, restore and import. */
   epoch: z.int().min(1),
   holder: z.string(),
-  /** The node to which the owner last moved the volumes. From there, they do not return to their live folders. */
+  /** The node to which the owner has moved the volumes, until their next hand-over. It becomes the app's home. */
   chosenHolder: z.string().optional(),
+  /** The nodes that lost the volumes because their disk failed, and have not held them since. No app returns there. */
+  brokenHolders: z.array(z.string()).readonly().optional(),
+  /**
+   * Set while the holder reboots: the snapshot with all that the stopped service has written. The service does not
+   * start until the holder has removed this field, so a standby with that snapshot takes over without a loss. Never set
+   * in a pinned record.
+   */
+  rebootSnapshot: snapshotId.optional(),
   /** The snapshot from which this epoch starts. */
   base: snapshotId.nullable(),
   /** The nodes that keep a copy. Only the holder adds to this list, and only these nodes may take over. */
@@ -279,6 +287,13 @@ export function keptSnapshots(record: VolumeSet, cutoff: number): readonly strin
 export function withFork(record: VolumeSet): VolumeSet {
   const { epoch, base, forks = [] } = record;
   return base === null ? record : { ...record, forks: [...forks, { epoch, base }].slice(-LIMITS.forksMax) };
+}
+
+/** Returns the record with `added` among the broken holders, and without its present holder. */
+export function withBrokenHolders({ brokenHolders = [], ...record }: VolumeSet, added?: string): VolumeSet {
+  const all = new Set(added === undefined ? brokenHolders : [...brokenHolders, added]);
+  all.delete(record.holder);
+  return all.size === 0 ? record : { ...record, brokenHolders: [...all] };
 }
 
 /** Returns the update that is on trial, of the whole service or of a group of its containers. */

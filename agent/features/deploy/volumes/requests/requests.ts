@@ -63,7 +63,11 @@ export class Requests {
     const { service, record } = await this.#current(volume);
     const { aid: to, name, capabilities } = parts.platform.members.find(reference);
     const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
-    if (to === record.holder) return result;
+    if (to === record.holder) {
+      // The app would otherwise return to its earlier home.
+      if (!dryRun && (servicePlanOf(parts, service)?.homeNode ?? to) !== to) await this.#handOver(service, to, to);
+      return result;
+    }
     const warnings = servicePlanOf(parts, service)?.moveWarnings;
     if (isNodeSet(service)) throw refused(`${service} belongs to ${result.from}`, 'Export its data, and import it.');
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);

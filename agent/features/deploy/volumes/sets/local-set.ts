@@ -88,6 +88,8 @@ export class LocalSet {
   replacedRevision: number | undefined;
   /** This agent's last automatic takeover. */
   succession: Succession | undefined;
+  /** The node whose disk had failed at this agent's last takeover, and the epoch that the takeover began. */
+  brokenHolder: { readonly epoch: number; readonly node: string } | undefined;
   /** The last snapshot that was added to the copy, and a time on this node's wall clock by which it was complete. */
   #lastSnapshot: { readonly id: string | undefined; readonly by: number } | undefined;
   #fence: { readonly workload: string; readonly calls: ServiceFence } | undefined;

@@ -13,6 +13,8 @@ import { isNodeSet, nodeSetName, serviceOfSet } from '../public/node-sets.ts';
 import { refused } from '../public/errors.ts';
 import { isBoundToDevices, withUnawareHolder } from '../lease/device-lease.ts';
 import { takenOver, type Versioned, withLoss } from '../lease/lease.ts';
+import { hasRebootSnapshot } from '../lease/lease-steps.ts';
+import { parseSnapshot } from '../public/snapshot-id.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.ts';
 import { isEmpty, type VolumeSet } from '../public/records.ts';
@@ -124,7 +126,9 @@ export function changeBy(
   const taken = isDeepStrictEqual(after.unawareHolders, before.unawareHolders)
     ? plain
     : withUnawareHolder(plain, before);
-  if (before.trial?.snapshot === after.base && isDeepStrictEqual(after, taken)) return 'takeover';
+  const newest = after.base === null ? undefined : parseSnapshot(after.base);
+  const isLossless = before.trial?.snapshot === after.base || hasRebootSnapshot({ newest }, before);
+  if (isLossless && isDeepStrictEqual(after, taken)) return 'takeover';
   return after.loss !== null && isDeepStrictEqual(after, withLoss(taken, after.loss)) ? 'takeover' : undefined;
 }
 

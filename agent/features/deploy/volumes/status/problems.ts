@@ -180,6 +180,15 @@ export class Problems {
     // The services feature reports an app that is out of reach together with its devices.
     if (use === 'running' && devices.length > 0 && candidates.length === awaitingDevice.length) return [];
     const holder = nameOf(parts, record.holder);
+    const isRebooting =
+      record.rebootSnapshot !== undefined && now - since < LIMITS.rebootWaitMs + LIMITS.waitingGraceMs;
+    if (isRebooting && use === 'running') {
+      const text = `service ${service} waits for ${holder} to reboot`;
+      const next = `If ${holder} stays away for ${formatDuration(LIMITS.rebootWaitMs)}, the service fails over without a loss.`;
+      return [
+        { ...waitingFor(service, record.holder), severity: 'warning', text, summary: `waiting for ${holder}`, next },
+      ];
+    }
     const problem = {
       ...waitingFor(service, record.holder),
       spare: this.#spares.get(service),

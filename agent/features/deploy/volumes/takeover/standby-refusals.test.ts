@@ -186,11 +186,11 @@ test.each([true, undefined])(
 test.each([
   ['a', undefined],
   ['c', true],
-])('a loss counts as unsynced only if the live folders are not on the holder: %s', async (homeNode, isUnsynced) => {
+])('a loss counts as unsynced only if the live folders are not on the holder: %s', async (folderNode, isUnsynced) => {
   const { standby, set, swap } = standbyOf({ standbys: ['b'], completeStandbys: ['b'] });
   Object.assign(set.parts.platform.members, { online: () => [{ aid: 'b' }] });
   Object.assign(set.parts.platform, { signal: {}, rpc: { call: async () => standby.receiver.report() } });
-  const plan = { use: 'running', homeNode, layout: { successors: ['b'] } };
+  const plan = { use: 'running', folderNode, layout: { successors: ['b'] } };
   Object.assign(set.parts, { leases: {}, plans: new Map([['db', plan]]) });
   Object.assign(set.lease, { isCurrent: true, silenceMs: () => 12_000 });
   standby.renew('a', { epoch: 2, revision: 7, newest: '2-1-10', ageMs: 12_000, isBroken: false, holdsAllSyncs: true });

@@ -7,10 +7,10 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { advise } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
-import { isRecent, type StandbyCopy } from '../lease/choices.ts';
+import type { StandbyCopy } from '../lease/choices.ts';
 import { acceptsLoss, COMPLETE_LAG_MS_MAX, completeStandbysOf } from '../lease/completeness.ts';
 import { withUnawareHolder } from '../lease/device-lease.ts';
-import { decideStandby, type StandbyFacts, type Survey } from '../lease/lease-steps.ts';
+import { decideStandby, hasRebootSnapshot, isUsable, type StandbyFacts, type Survey } from '../lease/lease-steps.ts';
 import { refused } from '../public/errors.ts';
 import { takenOver, termsOf, type Versioned, withLoss } from '../lease/lease.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
@@ -60,7 +60,9 @@ export class Standby {
       if (wouldFallBehind && completeStandbysOf(own.value).includes(this.#set.self)) return false;
       return lease.promiseToFence(own, terms, sinceBoot());
     };
-    const isPromised = lease.promise(entry, from, request.revision, sinceBoot());
+    // A holder that is back from its reboot must not delay the takeover unless it can open its volumes.
+    const mayPromise = entry.value.rebootSnapshot === undefined;
+    const isPromised = mayPromise && lease.promise(entry, from, request.revision, sinceBoot());
     assert(!isPromised || (lease.deadline ?? 0) === 0, 'a node that promises has no lease');
     if (isFromHolder) guard.confirm();
     return {
@@ -137,7 +139,7 @@ export class Standby {
 
   #eligible(now: number): readonly string[] {
     const { record, lease, self } = this.#set;
-    if (acceptsLoss(record)) return record.standbys;
+    if (acceptsLoss(record) || record.rebootSnapshot !== undefined) return record.standbys;
     // A holder without a quorum cannot take this node off the list. A failed disk has accepted no writes meanwhile.
     const lagMs = (this.receiver.ageMs ?? Infinity) - lease.silenceMs(now);
     const hasKeptUp = lagMs <= COMPLETE_LAG_MS_MAX || this.#brokenEpoch === record.epoch;
@@ -155,7 +157,9 @@ export class Standby {
     const reports = new Map(await Promise.all([record.holder, ...record.standbys].map(ask)));
     const copyOn = (node: string): StandbyCopy => {
       const { snapshots = [], isDiskFull, ageMs = null, windowMs } = reports.get(node) ?? {};
-      return { node, newest: newestOf(snapshots), ageMs: isDiskFull === true ? null : ageMs, windowMs };
+      return isDiskFull === true
+        ? { node, newest: undefined, ageMs: null, windowMs }
+        : { node, newest: newestOf(snapshots), ageMs, windowMs };
     };
     const successors = parts.plans.get(service)?.layout?.successors ?? [];
     // On a card the service would wear it out, and be less likely to have a complete standby.
@@ -184,7 +188,8 @@ export class Standby {
       // The disk or the quorum may have taken long, and a promise changes no revision.
       const facts = this.#observe(survey);
       const isDue = entry.revision === ifRevision && decideStandby(facts).kind === 'take-over';
-      if (isDue && isRecent(this.receiver.report())) await this.#replaceHolder(entry, true);
+      const copy = { ...this.receiver.report(), newest: newestOf(this.#set.copy.snapshots) };
+      if (isDue && isUsable(copy, entry.value)) await this.#replaceHolder(entry, true);
     });
   }
 
@@ -211,11 +216,11 @@ export class Standby {
     const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - lease.beforeTakeover(value, sinceBoot()));
     guard.confirm();
     // No client has reached the service since the snapshot of an update that is on trial.
-    const isLossless = value.trial?.snapshot === newest.id;
+    const isLossless = value.trial?.snapshot === newest.id || hasRebootSnapshot({ newest }, value);
     const plan = parts.plans.get(service);
     const hasAllSyncs = isAutomatic && this.#holdsAllSyncs && completeStandbysOf(value).includes(self);
     // What the holder's own programs sync in a live folder passes no gate.
-    const isUnsynced = hasAllSyncs && plan?.homeNode !== value.holder;
+    const isUnsynced = hasAllSyncs && plan?.folderNode !== value.holder;
     // A service with files beside a mounted file has no complete standby. Otherwise only the holder knows of them.
     const mayLackFilesBeside = !hasAllSyncs && plan?.mountsFile === true;
     const loss = {
@@ -232,8 +237,10 @@ export class Standby {
     const mayFetch = isAutomatic && !isLossless;
     this.#set.succession = mayFetch ? { epoch: next.epoch, loss } : undefined;
     this.#set.replacedRevision = revision;
+    const isBroken = this.#brokenEpoch === value.epoch;
+    this.#set.brokenHolder = isBroken ? { epoch: next.epoch, node: value.holder } : undefined;
     await this.#set.swap(revision, isLossless ? next : withLoss(next, loss));
-    const cause = this.#brokenEpoch === value.epoch ? ', whose disk has failed' : '';
+    const cause = isBroken ? ', whose disk has failed' : '';
     parts.platform.node.record({
       code: 'VOLUME_MOVED',
       severity: 'warning',

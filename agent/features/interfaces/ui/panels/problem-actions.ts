@@ -168,7 +168,7 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'services.spread': (_names, { only }, api) => {
     const { data: move } = chosenMove.safeParse(only);
     if (move === undefined) return changeAction(api, spreadApps, {}, { label: 'Spread the apps' });
-    return changeAction(api, moveApp, move, { label: `Move back to ${move.to}` });
+    return changeAction(api, moveApp, move, { label: `Run it on ${move.to}` });
   },
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
     if (adopt === true) return adoptAction(api, name);

@@ -17,7 +17,7 @@ export async function consequencesOfAction(
   targets: readonly { readonly aid: string }[],
 ): Promise<readonly Consequence[]> {
   if (action !== 'reboot' && action !== 'shutdown') return [];
-  const stops = targets.map(({ aid }) => ({ node: aid, change: 'stop' }) as const);
+  const stops = targets.map(({ aid }) => ({ node: aid, change: 'stop', isReboot: action === 'reboot' }) as const);
   // Nodes reboot one at a time, but those that are shut down end up off together.
   if (action === 'reboot' || stops.length < 2) {
     const effects = await Promise.all(stops.map((stop) => effectsOf(api, [stop])));
