@@ -86,6 +86,7 @@ test('only the platform starts workloads', () => {
     'backups/storage/programs.ts',
     'apps/docker-files-beside.ts',
     'apps/docker-project.ts',
+    'apps/move-in-on-node.ts',
     'images/push-command.ts',
     'onboarding/colonize/appliance.ts',
     'onboarding/seed/apply.ts',

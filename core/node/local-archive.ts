@@ -59,6 +59,7 @@ export async function unpackTo(
   target: string,
   archive: AsyncIterable<Uint8Array>,
   stripped = 1,
+  onFile?: (path: string) => void,
 ): Promise<readonly string[]> {
   const skipped: string[] = [];
   for await (const entry of entriesOf(archive)) {
@@ -68,7 +69,10 @@ export async function unpackTo(
     const path = join(target, ...parts);
     if (parts.some(escapesFolder) || !isPlain) skipped.push(name);
     else if (type === 'directory') await mkdir(path, { recursive: true, mode: (mode & 0o777) | 0o700 });
-    else await replaceWith(path, entry as AsyncIterable<Uint8Array>, mode & 0o777);
+    else {
+      await replaceWith(path, entry as AsyncIterable<Uint8Array>, mode & 0o777);
+      onFile?.(path);
+    }
     entry.resume();
   }
   return skipped;

@@ -23,7 +23,9 @@ volumes: {named: {}}
 `;
 const FILES = '/anonymous/file /data/file /library/file /films/file';
 const MOVE = `echo ${labPasswords.pi} | sudo -SE robonet app up --from-docker`;
-const DOCKER_DATA = "find /var/lib/docker/volumes/*/ ~pi/papers ! -name state -printf '%p %s %U %m %C@\\n' | sort";
+/** Lists the files of Docker's volumes, and of the folder that Docker had as ./library. */
+const dockerData = (library) =>
+  `find /var/lib/docker/volumes/*/ ~pi/papers/${library} -mindepth 1 ! -name state -printf '%P %s %U %m %C@\\n' | sort`;
 
 const root = (script, stdin?) => sh(lan.host('a'), script, stdin);
 const pi = async (script, stdin?) =>
@@ -70,13 +72,13 @@ test('a dry run, a refusal and a failed copy leave it running in Docker', async 
 
 test("one command takes the running image and all volumes, and leaves Docker's data as it was", async () => {
   await root("docker exec papers-db-1 sh -c 'echo open >/named/state'");
-  const before = await root(DOCKER_DATA);
+  const before = await root(dockerData('library'));
   const printed = await pi(`${MOVE} --yes`);
   await expectData();
   expect(await pi("robonet app exec papers db -- sh -c 'cat /named/state; stat -c %u:%a /named'")).toBe(
     'closed\n70:700',
   );
-  expect(await root(DOCKER_DATA)).toBe(before);
+  expect(await root(dockerData('library.before-robonet'))).toBe(before);
   expect(printed).toContain('consume now shows the files of papers');
   expect(printed).not.toContain('Not found');
   expect(await pi('robonet app up')).toContain('up to date');

@@ -42,6 +42,9 @@ export const api: Examples = {
 };
 
 export const peer: Examples = {
+  'images.load': onApps(async (scene, app) => ({
+    digests: [(await scene.run('images.resolve', imageOf(scene, app))).digest],
+  })),
   'images.own-blob': onApps(
     async (scene, app) => {
       const { digest } = await scene.run('images.resolve', imageOf(scene, app));

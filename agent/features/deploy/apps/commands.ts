@@ -89,7 +89,7 @@ const verbs: readonly VerbSpec[] = [
       { flags: '--no-build', text: 'use the images that were last built or pushed' },
       {
         flags: '--from-docker',
-        text: 'stop the project in Docker on this machine, and copy its images and volumes; needs root',
+        text: 'stop the project in Docker, and copy its images and volumes; name it as NODE:FOLDER, or run this as root on its machine',
         conflicts: ['pull', 'detach'],
       },
       {
@@ -104,11 +104,16 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
       ['robonet app up motors lidar', 'leave out the other services of the file'],
       ['robonet app up --watch', 'while you edit its source'],
-      ['robonet app up --from-docker', 'move in from Docker Compose; run it with `sudo -E`'],
+      ['robonet app up --from-docker attic-pi:/home/pi/wiki', 'move in a project that Docker runs on that node'],
+      ['robonet app up --from-docker', 'the same for this folder and machine; run it with `sudo -E`'],
     ],
     exits: [invalid, [EXIT.partlyFailed, 'the app runs, but an edited file may not have arrived'], ...deployExits],
     run: async (invocation, context) => {
-      if (invocation.flag('fromDocker')) return (await import('./move-in-command.ts')).moveIn(invocation, context);
+      if (invocation.flag('fromDocker')) {
+        const { namesNode, moveInOnNode } = await import('./move-in-on-node.ts');
+        if (namesNode(invocation)) return moveInOnNode(invocation, context);
+        return (await import('./move-in-command.ts')).moveIn(invocation, context);
+      }
       if (invocation.flag('watch')) return (await import('./watch-command.ts')).watch(invocation, context);
       return (await import('./deploy-command.ts')).up(invocation, context);
     },

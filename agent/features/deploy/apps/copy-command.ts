@@ -3,6 +3,7 @@ import { statSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { clientFor } from '#agent/cli/connection.ts';
+import { rememberFetched } from '#agent/features/deploy/volumes/public/fetched-files.ts';
 import { foresee } from '#agent/features/cluster/changes/public/asking.ts';
 import { rightToExecute } from '#agent/features/deploy/services/public/rights.ts';
 import type { Right } from '#core/errors/lacking-rights.ts';
@@ -156,9 +157,13 @@ async function download(
   const target = isInto ? join(to, node ?? '', basename(from)) : to;
   // This throws for a missing folder, also in a dry run.
   statSync(dirname(node === undefined ? target : to));
-  const run = (): Promise<readonly string[]> => {
+  const run = async (): Promise<readonly string[]> => {
     if (node !== undefined) mkdirSync(dirname(target), { recursive: true });
-    return unpackTo(target, withProgress(transfer(from), context, { bytes: 0 }));
+    const written: string[] = [];
+    const archive = withProgress(transfer(from), context, { bytes: 0 });
+    const skipped = await unpackTo(target, archive, 1, (path) => written.push(path));
+    rememberFetched(context.env, written);
+    return skipped;
   };
   return { target, run };
 }

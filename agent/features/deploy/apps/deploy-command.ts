@@ -4,6 +4,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { restartContainers } from '#agent/features/deploy/services/public/replica-changes.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
 import { type CommandRequest, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { stoppedContainers } from '#agent/features/deploy/services/public/stopped-containers.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -13,6 +14,7 @@ import { errors } from '#agent/features/deploy/services/public/compose/errors.ts
 import type { WatchSession } from '#agent/features/deploy/services/public/compose/synced-files.ts';
 import { findApp, findContainers } from './find-app.ts';
 import { changeOnNode, restartOnNode } from './node-command.ts';
+import { warnOfUnsentEdits } from './unsent-edits.ts';
 
 export async function up(
   invocation: Invocation,
@@ -45,7 +47,9 @@ export async function change(
   if (kind !== 'update' && invocation.text('on') !== undefined) return changeOnNode(kind, invocation, context);
   const client = clientFor(invocation);
   const { app, containers } = await findContainers(client, invocation, context);
-  return runDeployment({ name: app.name, target: { kind, containers } }, invocation, context);
+  const exit = await runDeployment({ name: app.name, target: { kind, containers } }, invocation, context);
+  if (kind === 'start') await warnOfUnsentEdits(client, app, context);
+  return exit;
 }
 
 export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -61,9 +65,22 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
 }
 
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  if (invocation.text('on') !== undefined) return restartOnNode(invocation, context);
   const client = clientFor(invocation);
-  const { app, containers: named } = await findContainers(client, invocation, context);
+  const { app, containers } = await findContainers(client, invocation, context);
+  const isOnOneNode = invocation.text('on') !== undefined;
+  const exit = await (isOnOneNode
+    ? restartOnNode(invocation, context)
+    : restartApp(app, containers, invocation, context));
+  await warnOfUnsentEdits(client, app, context);
+  return exit;
+}
+
+async function restartApp(
+  app: ServiceView,
+  named: readonly string[] | undefined,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
   const { name } = app;
   if (named === undefined) return runDeployment({ name, target: { kind: 'restart' } }, invocation, context);
   // As under Docker Compose, restarting a stopped container starts it.

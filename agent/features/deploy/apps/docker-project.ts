@@ -39,6 +39,8 @@ const ANONYMOUS_VOLUME = /\/[\da-f]{64}\/_data$/;
 const APPLY_FILES =
   'Run `docker compose up -d` with the same files, profiles and variables. Use `sudo -E` to keep your variables.';
 
+export const ON_ANOTHER_NODE = 'If Docker runs the project on a node, name it as in attic-pi:/home/pi/wiki.';
+
 export const refused = (text: string, next: string): Fault => new Fault(errors.invalidComposeFile, text, { next });
 const labelOf = ({ Config }: DockerContainer, key: string): string =>
   Config.Labels?.[`com.docker.compose.${key}`] ?? '';
@@ -48,15 +50,12 @@ const real = (path: string): string => (existsSync(path) ? realpathSync(path) : 
 const volumesOf = ({ Mounts }: DockerContainer): DockerContainer['Mounts'] =>
   Mounts.filter(({ Type }) => Type === 'volume');
 
-export async function outputOf([program = '', ...words]: readonly string[], nextStep: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(program, words, { maxBuffer: Infinity }).catch((error: unknown) => {
-    throw refused(messageOf(error).trim(), nextStep);
+export async function docker(...words: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)('docker', words, { maxBuffer: Infinity }).catch((error: unknown) => {
+    throw refused(messageOf(error).trim(), `Check that Docker works on this machine. ${ON_ANOTHER_NODE}`);
   });
   return stdout;
 }
-
-export const docker = (...words: readonly string[]): Promise<string> =>
-  outputOf(['docker', ...words], 'Run this on the machine where Docker runs the app.');
 
 export async function dockerContainers(): Promise<readonly DockerContainer[]> {
   const ids = (await docker('ps', '--all', '--quiet')).split('\n').filter(Boolean);

@@ -3,16 +3,44 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { hasRegistry } from './docker-images.ts';
 import { requireUnused, stopForCopy } from './move-in-command.ts';
+import { signForNode } from './move-in-on-node.ts';
 
 test.each([
   [[{ name: 'shop' }], [], 'in the mesh already'],
-  [[{ name: 'shop', isMovingIn: true }], [{ service: 'shop' }], 'has volumes of shop'],
   [[], [{ service: 'shop' }], 'has volumes of shop'],
 ])("Docker's data never replaces the mesh's", async (services, volumes, text) => {
   const client = { call: (method) => (method === 'services.list' ? services : { volumes }) };
   await expect(requireUnused(client, 'shop')).rejects.toThrow(text);
   await requireUnused(client, 'wiki');
+});
+
+test('an interrupted move can be repeated over the volumes that it has filled', async () => {
+  const call = (method) =>
+    method === 'services.list' ? [{ name: 'shop', isMovingIn: true }] : { volumes: [{ service: 'shop' }] };
+  await expect(requireUnused({ call }, 'shop')).resolves.toBeUndefined();
+});
+
+test.each([
+  ['another node has made', { by: { aid: 'b' }, operation: 'store-write' }],
+  ['changes something else than the store', { by: { aid: 'a' }, operation: 'member-remove' }],
+])("the admin's command signs no request that %s", async (_, view) => {
+  const call = vi.fn(async () => view);
+  await expect(signForNode({ call }, { aid: 'a', name: 'attic' }, 'ab12', {})).rejects.toThrow('not part of the move');
+  expect(call).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ['that Docker has pulled', 'nginx:1', true, {}, true],
+  ['whose name has a registry', 'nas:5000/site', false, {}, true],
+  ['that only Docker has', 'site', false, {}, false],
+  ['under localhost', 'localhost/site', true, {}, false],
+  ['that the project builds', 'ghcr.io/me/site', true, { builds: [{ image: 'ghcr.io/me/site' }] }, false],
+  ['that must never be pulled', 'nginx:1', true, { neverPulled: ['web'] }, false],
+])('whether an image %s gets its updates from a registry', (_, image, isPulled, given, expected) => {
+  const app = { builds: [], neverPulled: [], replicas: new Map(), ...given };
+  expect(hasRegistry(app, { container: 'web', image }, isPulled)).toBe(expected);
 });
 
 /** Stops a container that mounts /app/app.db and has these files in its own layer. `onStop` runs in that layer. */

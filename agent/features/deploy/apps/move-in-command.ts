@@ -2,7 +2,7 @@
  * `robonet app up --from-docker`. It never changes Docker's data. It first stores the app stopped, with every approval,
  * and only then stops Docker's containers (docs/internals/deployments.md#moving-in).
  */
-import { mkdtempDisposableSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor, selectClient, socketPath } from '#agent/cli/connection.ts';
 import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
@@ -10,30 +10,40 @@ import { runLocalChange, runnerOf } from '#agent/features/cluster/changes/public
 import { collectSource, optionsOf, readApp, readForMesh } from '#agent/features/deploy/services/public/compose/load.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import { usesWebPortOfNode } from '#agent/features/deploy/services/public/addresses.ts';
-import { confirmEffects, printDifference, runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import {
+  type CommandRequest,
+  confirmEffects,
+  importFolders,
+  printDifference,
+  requestOf,
+  runDeployment,
+} from '#agent/features/deploy/services/public/deploy.ts';
 import { deployService, planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { DeploymentPlan, DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
+import { claimFolders, reportFolders } from '#agent/features/deploy/services/public/live-folders.ts';
 import { planOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { allowDockerNetworks } from '#agent/platform/workloads/docker-neighbours.ts';
-import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable } from '#core/terminal/table.ts';
 import { includeFilesBeside } from './docker-files-beside.ts';
+import { copyImages } from './docker-images.ts';
 import { requireKnownInternal, sharedWithDocker } from './docker-networks.ts';
 import {
   docker,
   dockerContainers,
   matchContainers,
   type Matched,
-  outputOf,
+  ON_ANOTHER_NODE,
   refused,
   volumesToCopy,
 } from './docker-project.ts';
+import { printReport, wantsReports } from './move-in-reports.ts';
 
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
@@ -41,12 +51,13 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   const reading = await readForMesh(
     client,
     readApp(optionsOf(invocation, context)),
-    { on: invocation.texts('on'), mayClaim: true },
+    { on: invocation.texts('on'), mayClaim: true, isNew: true },
     context,
   );
   const { name, source } = collectSource(reading, context);
   const app = reading.app as App;
-  if (process.getuid?.() !== 0) throw refused("only root can read Docker's data", 'Run the command with `sudo -E`.');
+  if (process.getuid?.() !== 0)
+    throw refused("only root can read Docker's data", `Run the command with \`sudo -E\`. ${ON_ANOTHER_NODE}`);
   if (app.spec.mode === 'global')
     throw refused(`${name} has separate volumes on each node`, 'Use `robonet volume import`.');
   await requireUnused(client, name);
@@ -62,9 +73,11 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     scratch.path,
   );
   const shared = sharedWithDocker(name, containers, inDocker);
-  const images = new Map(containers.map(({ image, Image }) => [image, Image]));
+  const images = [...new Set(containers.map(({ image }) => image))];
   const fromDocker = await volumesToCopy(app, containers);
   const node = await ownNodeOf(client, invocation);
+  const live = reading.folders?.live;
+  let copies: Record<string, string> | undefined;
 
   const requestFor = (files: AppSource, isPreparation: boolean, unbuilt?: string[]): DeployRequest => ({
     name,
@@ -74,15 +87,15 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       kind: 'compose',
       source: { ...files, on: invocation.texts('on') },
       fromDocker,
-      moveIn: { node, isPreparation },
+      moveIn: { node, images: copies, isPreparation },
       unbuilt,
     },
   });
-  const preview = await planDeployment(client, requestFor(source, true, [...images.keys()]), signal);
+  const preview = await planDeployment(client, requestFor(source, true, images), signal);
   const remarks = preview.effects.filter(({ level }) => level !== 'change').map(({ text }) => text);
   const confirmed = new Set(remarks);
   const steps = [
-    ...images.keys().map((image) => `store the running image as ${image} for all apps of the mesh`),
+    ...images.map((image) => `copy and load the image ${image}, while Docker still runs it`),
     ...(preview.needsApproval ? [`get the approval for ${name}, while Docker still runs it`] : []),
     `stop ${name} in Docker`,
     ...fromDocker.map(({ container, target }) => `copy the volume at ${target} of ${container}`),
@@ -91,16 +104,10 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     `deploy ${name}`,
   ];
   const run = async (): Promise<number> => {
-    const connection = (['socket', 'context'] as const)
-      .filter((option) => invocation.text(option) !== undefined)
-      .map((option) => `--${option}=${invocation.text(option)}`);
     allowDockerNetworks(name, shared.networks);
-    for (const [image, id] of images) {
-      output.note(printable(`Copying the image ${image}.`));
-      await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
-    }
-
+    copies = await copyImages(client, app, containers, scratch.path, context);
     let stopped: readonly Matched[] = [];
+    let exit: number;
     try {
       const prepared = await prepare(client, requestFor(source, true), confirmed, invocation, context);
       for (const { text } of prepared.effects) confirmed.add(text);
@@ -110,16 +117,15 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       const substitutes = await stopForCopy(containers, imported, scratch.path);
       // A program may write its files as it stops.
       const { source: files } = collectSource(readApp(reading.options, [], reading.folders));
-      const request = {
-        ...requestFor(files, false),
-        folder: files.directory,
-        substitutes,
-        live: reading.folders?.live,
-      };
-      return await runDeployment(request, invocation, context, { confirmed });
+      await copyData(client, { ...requestFor(files, true), folder: files.directory, substitutes, live }, app, context);
+      exit = await runDeployment(requestFor(files, false), invocation, context, { confirmed });
     } finally {
-      output.note(await conclude(client, name, stopped).catch(messageOf));
+      output.note(await conclude(client, name, containers, stopped).catch(messageOf));
     }
+    if (exit !== EXIT.ok) return exit;
+    printReport({ moved: name }, context);
+    const hasFolderFailed = live !== undefined && (await reportFolders(name, live, true, context));
+    return hasFolderFailed ? EXIT.partlyFailed : exit;
   };
   return await runLocalChange(
     { plan: { steps, warnings: [...remarks, ...shared.warnings] }, asks: 'always', run },
@@ -148,26 +154,68 @@ async function prepare(
   printDifference(plan, request, context);
   const effects = plan.effects.filter(({ text }) => !confirmed.has(text));
   await confirmEffects({ ...plan, effects }, invocation, context);
-  await applyChange(deployService, request, planOf(request, plan), (ended) =>
-    runnerOf(client, { ...context, signal: AbortSignal.any([context.signal, ended]) }),
-  );
+  await applyChange(deployService, request, planOf(request, plan), (ended) => {
+    const work = { ...context, signal: AbortSignal.any([context.signal, ended]) };
+    // The admin's own command then shows what the request waits for.
+    const approver = runnerOf(client, wantsReports(context) ? { ...work, output: work.output.muted() } : work);
+    return {
+      ...runnerOf(client, work),
+      approved: (id, origin, patienceMs) => {
+        printReport({ request: id }, context);
+        return approver.approved(id, origin, patienceMs);
+      },
+    };
+  });
   return plan;
+}
+
+/**
+ * Fills all volumes, also those that an interrupted move has filled, because Docker may have run since. It then claims
+ * the live folders, which the mover may do only until the app has moved in. They change only after that.
+ */
+async function copyData(client: AgentClient, request: CommandRequest, app: App, context: VerbContext): Promise<void> {
+  const { name, live } = request;
+  const { imports: planned } = await planDeployment(client, requestOf(request), context.signal);
+  const existing = await volumesOf(client, name);
+  const shown = live?.folders.map(({ volume }) => volume) ?? [];
+  // The plan leaves out an empty folder. Its volume needs the folder's owner, or may have older files.
+  const emptyFolders = [...app.folders].filter(([volume, path]) => {
+    const isPlanned = planned.some((each) => each.volume === volume);
+    const isFilled = existing.includes(volume) && app.mountedFolders.get(path)?.startsEmpty !== true;
+    return !isPlanned && existsSync(path) && (isFilled || shown.includes(volume));
+  });
+  const on = existing.length > 0 ? undefined : (planned[0]?.on ?? live?.node);
+  const imports = [...planned, ...emptyFolders.map(([volume, path]) => ({ volume, path }))].map((each) => ({
+    ...each,
+    on,
+  }));
+  const since = systemClock.wall();
+  await importFolders(client, request, { imports }, context);
+  if (live === undefined || (shown.length === 0 && !live.hasOthers)) return;
+  await claimFolders(name, { ...live, folders: live.folders.map((each) => ({ ...each, since })) }, true, context);
+}
+
+async function volumesOf(client: AgentClient, name: string): Promise<string[]> {
+  const { volumes } = await client.call('volumes.inventory', {});
+  return volumes.filter(({ service }) => service === name).map((volume) => volume.name);
 }
 
 /** The request has no abort signal, so that it also works after Ctrl-C. */
 const serviceNamed = async (client: AgentClient, name: string): Promise<ServiceView | undefined> =>
   (await client.call('services.list', {})).find((each) => each.name === name);
 
-/** Throws if the mesh already has this app or volumes of it, because Docker's data may be older than the mesh's. */
+/**
+ * Throws if the mesh already has this app or volumes of it, because Docker's data may be older than the mesh's. An app
+ * that has not finished moving in has never run, so its volumes hold only copies.
+ */
 export async function requireUnused(client: AgentClient, name: string): Promise<void> {
   const service = await serviceNamed(client, name);
   if (service !== undefined && service.isMovingIn !== true)
     throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
-  const { volumes } = await client.call('volumes.inventory', {});
-  if (volumes.some(({ service }) => service === name))
+  if (service === undefined && (await volumesOf(client, name)).length > 0)
     throw refused(
       `the mesh has volumes of ${name}`,
-      `If Docker has the data that you want, run ${service === undefined ? '' : `\`robonet app down ${name}\` and `}\`robonet volume remove ${name}\` first.`,
+      `If Docker has the data that you want, run \`robonet volume remove ${name}\` first.`,
     );
 }
 
@@ -189,21 +237,31 @@ export async function stopForCopy(
  * Restarts Docker's containers if the app was not started, and returns a message for the user. They stay stopped if the
  * mesh does not respond, because the app must never run in both places at once.
  */
-async function conclude(client: AgentClient, name: string, stopped: readonly Matched[]): Promise<string> {
+async function conclude(
+  client: AgentClient,
+  name: string,
+  containers: readonly Matched[],
+  stopped: readonly Matched[],
+): Promise<string> {
   const service = await serviceNamed(client, name).catch(() => null);
-  if (stopped.length === 0 && service?.isMovingIn !== true) return `${name} was not moved, and is in Docker as before.`;
+  const isRunning = containers.some(({ State }) => State.Running);
+  const state = isRunning ? 'as before' : 'but stopped; `docker compose start` starts it';
+  const notMoved = `${name} was not moved, and is in Docker ${state}.`;
+  if (stopped.length === 0 && service?.isMovingIn !== true) return notMoved;
   if (service === null || (service !== undefined && service.isMovingIn !== true)) {
     const freesPorts = service !== null && usesWebPortOfNode(service.spec);
     const proxy = freesPorts ? ', `robonet config set ingress.proxy false --node NODE`' : '';
-    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\`${proxy} and \`docker compose start\`. A copied image gets updates again after \`robonet image pull IMAGE\`.`;
+    return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\`${proxy} and \`docker compose start\`.`;
   }
   for (const { Id, State, HostConfig } of stopped) {
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=always', Id);
     // `restart` instead of `start`, because after Ctrl-C the container may still be stopping.
     if (State.Running) await docker('restart', Id);
   }
+  // Without the stored app, the next attempt could not tell these volumes from those of an app that has run here.
+  if ((await volumesOf(client, name)).length > 0)
+    return `${notMoved} Run the command again, or remove the partial copy with \`robonet app down ${name}\` and \`robonet volume remove ${name}\`.`;
   // Until now, the stopped app has kept the mesh's proxy from taking Docker's ports.
   if (service !== undefined) await client.call('services.stop', { name });
-  const leftovers = stopped.length === 0 ? '' : ` Remove any copied volumes with \`robonet volume remove ${name}\`.`;
-  return `${name} was not moved, and is in Docker as before.${leftovers}`;
+  return notMoved;
 }

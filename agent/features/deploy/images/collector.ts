@@ -133,9 +133,10 @@ export class Collector {
 function viewsOf(entries: readonly Entry<ImageRecord>[], uses: readonly ImageUse[]): ImageView[] {
   return entries
     .filter(({ value }) => value.name !== '')
-    .map(({ key: digest, value: { usedAt: _usedAt, pushers: _pushers, ...image } }) => ({
+    .map(({ key: digest, value: { usedAt: _usedAt, pushers: _pushers, copiedAs, ...image } }) => ({
       digest,
       ...image,
+      ...(copiedAs && { isFromDocker: true }),
       usedBy: [...new Set(uses.filter((use) => use.digest === digest).map(({ user }) => user))],
     }))
     .sort((a, b) => a.name.localeCompare(b.name) || b.tags.length - a.tags.length);

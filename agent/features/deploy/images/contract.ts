@@ -50,6 +50,7 @@ export const imageView = imagePin.extend({
   tags: z.array(z.string()).describe('the names that stand for it now'),
   bytes: z.number().describe('as stored, for all its architectures'),
   isPushed: z.boolean(),
+  isFromDocker: z.boolean().optional().describe('`app up --from-docker` has copied it'),
   usedBy: z.array(z.string()),
 });
 export type ImageView = z.infer<typeof imageView>;
@@ -58,6 +59,9 @@ const query = z.strictObject({
   image: imageReference,
   refresh: z.boolean().default(false).describe('ask the registry even if the mesh has this name'),
   replace: z.boolean().default(false).describe('ask it even if the name was pushed'),
+  running: digestSchema
+    .optional()
+    .describe('the image that the caller runs under this name; a copy from Docker stays until the name changes'),
 });
 const progress = z.object({ text: z.string(), pin: imagePin.optional().describe('in the last item') });
 export type PullProgress = z.infer<typeof progress>;
@@ -176,7 +180,10 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: query,
-      output: imagePin.extend({ createdAt: z.number().nullable() }),
+      output: imagePin.extend({
+        createdAt: z.number().nullable(),
+        isPushed: z.boolean().optional().describe('the name was pushed, so no registry was asked'),
+      }),
     },
     'images.newest': {
       summary:
@@ -258,6 +265,10 @@ export const contract = {
         image: imageReference,
         digest: digestSchema,
         isPulled: z.boolean().default(false).describe('it is from the registry of that name'),
+        fromDocker: z
+          .enum(['registry', 'local'])
+          .optional()
+          .describe('it is a copy from Docker, which got it there; only a `local` one takes the name, if that is free'),
       }),
       output: imagePin,
     },
@@ -282,6 +293,15 @@ export const contract = {
       timeline: 'remove unused images',
       input: z.strictObject({ image: imageReference.optional(), dryRun: z.boolean().default(false) }),
       output: z.array(imageView),
+    },
+  },
+  rpc: {
+    'images.load': {
+      summary: "Load images of the mesh into this node's Podman.",
+      access: 'work',
+      touches: 'unprotected',
+      input: z.object({ digests: z.array(digestSchema).max(64) }),
+      output: z.null(),
     },
   },
   streams: {

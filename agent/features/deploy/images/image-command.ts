@@ -11,9 +11,9 @@ const COLUMNS = ['IMAGE', 'DIGEST', 'ARCH', 'SIZE', 'USED BY'];
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const images = await clientFor(invocation).call('images.list', {}, { signal });
   output.document('image-list', { images });
-  const rows = images.map(({ name, tags, digest, architectures, bytes, usedBy }) =>
+  const rows = images.map(({ name, tags, digest, architectures, bytes, isFromDocker, usedBy }) =>
     [
-      tags.join(', ') || (name.includes('@') ? name : `${name} (replaced)`),
+      tags.join(', ') || (name.includes('@') ? name : `${name} (${isFromDocker ? 'from Docker' : 'replaced'})`),
       shortDigest(digest),
       architectures.join(),
       formatBytes(bytes),

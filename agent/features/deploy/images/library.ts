@@ -14,6 +14,7 @@ import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { inTerminal, advise } from '#core/errors/advice.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
+import type { Entry } from '#mesh/store/types.ts';
 import { checkExpansion } from './public/compression.ts';
 import type { PullProgress } from './contract.ts';
 import { Downloads } from './downloads.ts';
@@ -38,6 +39,7 @@ export const objectOf = (digest: string): string => systemName(`images/${hexOf(d
 const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
   ...new Map(variants.flatMap(({ layers }) => layers).map((layer) => [layer.digest, layer])).values(),
 ];
+const bytesOf = (variants: readonly Variant[]): number => layersOf(variants).reduce((sum, { size }) => sum + size, 0);
 const volumesOf = (variants: readonly Variant[]): readonly string[] =>
   [...new Set(variants.flatMap(({ settings }) => settings.volumes))].sort();
 
@@ -45,6 +47,8 @@ interface Freshness {
   readonly refresh?: boolean;
   readonly storedOnly?: boolean | undefined;
   readonly replace?: boolean;
+  /** The digest that the caller runs under this name. */
+  readonly running?: string | undefined;
 }
 
 /**
@@ -98,6 +102,24 @@ export class Library {
     );
   }
 
+  /** Returns the images that were copied from Docker under this name. */
+  copiesOf(image: string): readonly Entry<ImageRecord>[] {
+    const { name } = parseReference(image);
+    return this.records.local.list('').entries.filter(({ value }) => value.copiedAs?.[name] !== undefined);
+  }
+
+  /**
+   * Like `find`, but an app keeps its copy from Docker until it asks for updates, or the mesh gets another image under
+   * that name.
+   */
+  #storedFor(image: string, { running, refresh, replace }: Freshness): ReturnType<Library['find']> {
+    const tagged = this.find(image);
+    if (running === undefined || refresh === true || replace === true) return tagged;
+    const copy = this.copiesOf(image).find(({ key }) => key === running);
+    const isSuperseded = tagged !== undefined && tagged.key !== copy?.value.copiedAs?.[parseReference(image).name];
+    return isSuperseded ? tagged : (copy ?? tagged);
+  }
+
   pusherOf(image: string, digest: string): string | undefined {
     const { target } = parseReference(image);
     const [name, localName] = tagsFor(image);
@@ -147,7 +169,7 @@ export class Library {
   }
 
   async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
-    const known = this.find(image);
+    const known = this.#storedFor(image, freshness);
     if (known !== undefined && isEnough(known.value, freshness))
       return { digest: known.key, architectures: known.value.architectures };
     if (freshness.storedOnly === true)
@@ -164,7 +186,7 @@ export class Library {
     freshness: Freshness,
     signal: AbortSignal,
   ): Promise<ImagePin & { volumes?: readonly string[] }> {
-    const known = this.find(image);
+    const known = this.#storedFor(image, freshness);
     if (known === undefined || !isEnough(known.value, freshness)) {
       const { digest, variants } = await this.#lookUp(image, freshness, signal);
       return { ...this.#pinOf(digest, variants), volumes: volumesOf(variants) };
@@ -179,9 +201,14 @@ export class Library {
     image: string,
     freshness: Freshness,
     signal: AbortSignal,
-  ): Promise<ImagePin & { createdAt: number | null }> {
+  ): Promise<ImagePin & { createdAt: number | null; isPushed?: boolean }> {
     const { digest, variants } = await this.#lookUp(image, freshness, signal);
-    return { ...this.#pinOf(digest, variants), createdAt: variants[0]?.createdAt ?? null };
+    const isPushed = freshness.replace !== true && this.find(image)?.value.isPushed === true;
+    return {
+      ...this.#pinOf(digest, variants),
+      createdAt: variants[0]?.createdAt ?? null,
+      ...(isPushed && { isPushed }),
+    };
   }
 
   async #lookUp(
@@ -189,7 +216,7 @@ export class Library {
     freshness: Freshness,
     signal: AbortSignal,
   ): Promise<{ digest: string; variants: readonly Variant[] }> {
-    const known = this.find(image);
+    const known = this.#storedFor(image, freshness);
     const client = new ImageSource(this.#platform, parseReference(image), signal);
     const digest =
       known !== undefined && isEnough(known.value, freshness) ? known.key : await client.resolve(known?.key);
@@ -205,7 +232,7 @@ export class Library {
     signal: AbortSignal,
     nonAdmin: string | undefined,
   ): AsyncGenerator<PullProgress, void, void> {
-    const known = this.find(image);
+    const known = this.#storedFor(image, freshness);
     if (known !== undefined && isEnough(known.value, freshness) && !(await this.#lacksContent(known))) {
       // The use is recorded in the background, so that a task can use a stored image without a quorum.
       if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
@@ -250,16 +277,54 @@ export class Library {
 
   async tag(image: string, digest: string, pusher: string | undefined, isPushed = true): Promise<ImagePin> {
     const reference = parseReference(image);
-    const objects = await this.objects();
-    const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
-    const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
-    if (missing !== undefined)
-      throw new Fault(errors.invalidContainerImage, `the layer ${missing.digest} of ${image} is missing`);
+    const variants = await this.#storedVariants(image, digest);
     // A pushed image is never checked against a registry, so marking it as pushed could stop the updates of a protected
     // service.
     const { tags = [] } = this.records.local.get(digest)?.value ?? {};
     const staysAsItIs = pusher !== undefined && (await this.protectedUse(tags)) !== undefined;
     return this.#name(reference, digest, variants, isPushed && !staysAsItIs, pusher);
+  }
+
+  /**
+   * Records an image that Docker runs under this name, without changing what the name means for any other app. Only an
+   * image that no registry has (`isLocal`) takes the name, and only if the name is free.
+   */
+  async addCopy(image: string, digest: string, pusher: string | undefined, isLocal: boolean): Promise<ImagePin> {
+    const { name } = parseReference(image);
+    const variants = await this.#storedVariants(image, digest);
+    const pin = this.#pinOf(digest, variants);
+    const tagged = this.find(image)?.key ?? '';
+    const own = this.records.local.get(digest)?.value;
+    if (pusher !== undefined && own !== undefined) {
+      const uses = await usesOf(this.#platform);
+      const isProtected = uses.some((use) => use.digest === digest && use.protectedNames !== undefined);
+      // A write would take away an admin's trust in the image, or decide whether a protected app keeps it.
+      if (isProtected || tagged === digest || own.copiedAs?.[name] === tagged) return pin;
+    }
+    const isFree = tagged === '' && (await this.protectedUse([name])) === undefined;
+    const takesName = own?.tags.includes(name) === true || (isLocal && isFree);
+    await this.#checkLayers(name, digest, variants);
+    const record = {
+      name,
+      tags: takesName ? [name] : [],
+      architectures: pin.architectures,
+      bytes: bytesOf(variants),
+      isPushed: own?.isPushed ?? true,
+      pushers: pusher === undefined ? {} : { [name]: pusher },
+      copiedAs: { [name]: tagged },
+    };
+    await this.#register(digest, record, this.#by);
+    return pin;
+  }
+
+  /** Returns the variants of an uploaded image. Throws if one of its layers is missing. */
+  async #storedVariants(image: string, digest: string): Promise<readonly Variant[]> {
+    const objects = await this.objects();
+    const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
+    const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
+    if (missing !== undefined)
+      throw new Fault(errors.invalidContainerImage, `the layer ${missing.digest} of ${image} is missing`);
+    return variants;
   }
 
   async putBlob(digest: string, content: AsyncIterable<Uint8Array>, bytesMax = Infinity): Promise<void> {
@@ -352,6 +417,17 @@ export class Library {
     isPushed: boolean,
     pusher?: string,
   ): Promise<ImagePin> {
+    await this.#checkLayers(name, digest, variants);
+    const pin = this.#pinOf(digest, variants);
+    const bytes = bytesOf(variants);
+    const pushers = pusher === undefined ? {} : { [name]: pusher };
+    const tags = target === digest ? [] : [name];
+    await this.#register(digest, { name, tags, architectures: pin.architectures, bytes, isPushed, pushers }, this.#by);
+    return pin;
+  }
+
+  /** Throws if a layer that the mesh has not accepted before would expand beyond the limits. */
+  async #checkLayers(name: string, digest: string, variants: readonly Variant[]): Promise<void> {
     const objects = await this.objects();
     const accepted = this.records.local.get(digest)?.value.architectures ?? [];
     const checked = await this.#layersNamed(objects, name);
@@ -359,12 +435,6 @@ export class Library {
       const added = layers.filter((layer) => !checked.delete(layer.digest));
       await checkExpansion(name, added, (layer) => this.content(objects, layer.digest, layer.size));
     }
-    const pin = this.#pinOf(digest, variants);
-    const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
-    const pushers = pusher === undefined ? {} : { [name]: pusher };
-    const tags = target === digest ? [] : [name];
-    await this.#register(digest, { name, tags, architectures: pin.architectures, bytes, isPushed, pushers }, this.#by);
-    return pin;
   }
 
   /**
@@ -387,11 +457,14 @@ export class Library {
         .list('')
         .entries.filter(({ key, value }) => key !== digest && value.tags.some((tag) => given.tags.includes(tag)));
       const tags = [...new Set([...(own?.value.tags ?? []), ...given.tags])];
+      const named = [...given.tags, ...Object.keys(given.copiedAs ?? {})];
+      const copiedAs = { ...own?.value.copiedAs, ...given.copiedAs };
       const value = {
         ...given,
         tags,
+        ...(Object.keys(copiedAs).length > 0 && { copiedAs }),
         pushers: {
-          ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !given.tags.includes(tag))),
+          ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !named.includes(tag))),
           ...given.pushers,
         },
         isPushed:

@@ -11,7 +11,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { readArchive } from './archive.ts';
+import { readArchive } from './public/archive.ts';
 import { digestOf, hexOf, OCI, plainManifest } from './public/manifests.ts';
 import { parseMirrors } from './mirrors.ts';
 import { tarOf } from './push-command.ts';

@@ -12,11 +12,11 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { readArchive } from './archive.ts';
+import { readArchive } from './public/archive.ts';
 import { type Bytes, uncompressed } from './public/compression.ts';
 import { errors } from './public/errors.ts';
+import { sendBlobs } from './public/send-blobs.ts';
 import { shortDigest } from './public/short-digest.ts';
 import { parseReference } from './reference.ts';
 
@@ -49,14 +49,7 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
       );
     const names = tags.map(({ image }) => parseReference(image).name);
     const run = async (): Promise<undefined> => {
-      const missing = new Set(
-        await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }),
-      );
-      for (const { digest, size, file } of blobs) {
-        if (!missing.delete(digest)) continue;
-        output.note(output.notePalette.dim(`sending ${shortDigest(digest)} (${formatBytes(size)})`));
-        await client.call('images.put-blob', { digest }, { signal, body: createReadStream(file) });
-      }
+      await sendBlobs(client, blobs, context);
       for (const tag of tags) {
         // The agent reads every layer, which takes minutes for a large image on a Pi.
         const pin = await client.call('images.tag', tag, { signal, timeoutMs: 0 });

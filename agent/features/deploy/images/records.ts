@@ -13,6 +13,11 @@ export const imageRecord = z.object({
   isPushed: z.boolean(),
   /** For each tag that was pushed without an admin's key, who pushed it. */
   pushers: z.record(z.string(), z.string()).optional(),
+  /**
+   * Set for an image that was copied from Docker. For each name that it had there, the digest that the name had in the
+   * mesh at that time, or '' for none.
+   */
+  copiedAs: z.record(z.string(), z.string()).optional(),
   /** When the image was last used, in milliseconds since the epoch, accurate to a day. */
   usedAt: z.number(),
 });

@@ -52,7 +52,8 @@ export function start(platform: Platform): Service<'images'> {
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {
     touches: {
-      'images.tag': ({ image }) => library.touchesOfTag(image),
+      // A copy from Docker changes what no name stands for.
+      'images.tag': ({ image, fromDocker }) => (fromDocker === undefined ? library.touchesOfTag(image) : []),
       'images.prune': async ({ image }) => {
         const use = image === undefined ? undefined : await library.protectedUse(library.find(image)?.value.tags ?? []);
         if (use === undefined) return [];
@@ -82,8 +83,11 @@ export function start(platform: Platform): Service<'images'> {
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
       'images.build': (request, context) => builds.run(request, context),
-      'images.tag': async ({ image, digest, isPulled }, { principal }) => {
-        const pin = await library.as(principal).tag(image, digest, nonAdminOf(principal), !isPulled);
+      'images.tag': async ({ image, digest, isPulled, fromDocker }, { principal }) => {
+        const pusher = nonAdminOf(principal);
+        const pin = await (fromDocker === undefined
+          ? library.as(principal).tag(image, digest, pusher, !isPulled)
+          : library.as(principal).addCopy(image, digest, pusher, fromDocker === 'local'));
         authority.record(principal, {
           code: 'IMAGE_CHANGED',
           severity: 'info',
@@ -109,6 +113,7 @@ export function start(platform: Platform): Service<'images'> {
         return removed;
       },
     },
+    rpc: { 'images.load': ({ digests }) => local.load(digests).then(() => null) },
     streams: {
       'images.own-blob': (blob, { from }) => sendOwnBlob(platform, library, from, blob),
       'images.run-build': (order, context) => builder.run(order, context),

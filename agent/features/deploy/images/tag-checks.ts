@@ -29,13 +29,15 @@ export class TagChecks {
 
   /**
    * Returns the cached check of an image's tag, and starts a new check in the background if needed. A viewer may call
-   * this, so registries are queried only for tags that the mesh has pulled.
+   * this, so registries are queried only for tags that the mesh has pulled, or copied from Docker.
    */
   check(image: string): TagCheck {
-    const known = this.#library.find(image);
+    const tagged = this.#library.find(image);
+    const known = tagged ?? this.#library.copiesOf(image)[0];
     if (known === undefined) return { state: 'failed', cause: `the mesh does not have ${image}` };
     const { name, target } = parseReference(image);
-    const followsRegistry = !known.value.isPushed && target !== known.key && known.value.tags.includes(name);
+    const isPulled = !known.value.isPushed && target !== known.key && known.value.tags.includes(name);
+    const followsRegistry = isPulled || tagged === undefined;
     if (!followsRegistry) return { state: 'known', digest: known.key };
     const cached = this.#cache.get(name);
     if (cached?.stored === known.key && this.#platform.clock.mono() < cached.expiresAt) return cached.result;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
+import { pack } from '#agent/platform/codec/payload.ts';
 import { Policy } from '#agent/platform/policy/policy.ts';
 import { protectImport, touchesOf } from './rights.ts';
 import { keepUndoPoint } from './undo/undo-points.ts';
@@ -36,6 +37,18 @@ test.each(['db/data', 'db', 'data'])("after an admin's import, a member may not 
   await protectImport(parts, 'db/data', admin);
   expect(() => checkExport(parts, reference, member)).toThrow('db is protected');
   expect(() => checkExport(parts, reference, admin)).not.toThrow();
+});
+
+test('only the member that moves an app in needs no rights to claim its folders, and only until the move ends', () => {
+  const parts = setUp();
+  const define = (value) =>
+    parts.platform.store.raw.local.set('services/trusted/definitions/db', { value: pack(value) });
+  const touches = (principal) => touchesOf(parts)['volumes.claim-folders']({ service: 'db' }, { principal });
+  define({ movingIn: { by: member.name, node: member.node } });
+  expect(touches(member)).toEqual([]);
+  expect(touches({ ...member, node: 'shed' })).not.toEqual([]);
+  define({});
+  expect(touches(member)).not.toEqual([]);
 });
 
 test("a member's import does not protect the service", async () => {

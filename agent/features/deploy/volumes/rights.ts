@@ -80,12 +80,13 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     'volumes.read-snapshot-here': ({ service }, context) => reading(parts, service, context),
     'volumes.write-here': ({ service, name }, context) => writing(parts, { service, names: [name] }, context),
     'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
-    'volumes.claim-folders': ({ service }) => [volumesOf(service, 'replace'), volumesOf(service, 'export')],
     'volumes.move': ({ volume }) => {
       const service = serviceOf(parts, volume);
       const moved = new Set([service, ...(parts.plans.get(service)?.group?.apps ?? [])]);
       return Array.from(moved, (name) => volumesOf(name, 'move'));
     },
+    'volumes.claim-folders': ({ service }, { principal }) =>
+      isMovingIn(platform, service, principal) ? [] : [volumesOf(service, 'replace'), volumesOf(service, 'export')],
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>
       isMovingIn(platform, serviceOf(parts, input.volume), principal) ? [] : named('replace')(input),

@@ -62,6 +62,14 @@ test.each([
   expect(await attempts(given)).toBe(count);
 });
 
+test('an app with a pushed image is not simply called up to date', async () => {
+  const { responses, run } = setUp({});
+  responses['images.inspect'] = { digest: 'old', createdAt: null };
+  expect((await run()).text).toBe('shop is up to date');
+  responses['images.inspect'].isPushed = true;
+  expect((await run()).text).toContain('no registry is asked until you run `robonet image pull web:1`');
+});
+
 test('an update that fails later is reported once, and not tried again', async () => {
   const { responses, run, review, count } = setUp({ phase: 'done', state: 'current' });
   await run();

@@ -25,6 +25,12 @@ const EARLIEST_BUILD = Date.UTC(2013, 0);
 const describe = (images: readonly Candidate[]): string =>
   images.map(({ container, image, digest }) => `${container} to ${image} (${digest.slice(7, 19)})`).join(', ');
 
+/** Returns the end of a sentence that calls an app up to date, if some of its images were compared with no registry. */
+const describePushed = (images: readonly string[]): string =>
+  images
+    .map((image) => `; ${image} was pushed, so no registry is asked until you run \`robonet image pull ${image}\``)
+    .join('');
+
 /**
  * Installs the app's newer images that are due, and reports the result. `platform` acts for the admin who set the
  * schedule.
@@ -65,7 +71,7 @@ export async function updateApp(
         key: `${name} ${now}`,
       });
   }
-  const available = await newerImages(platform, view.spec.containers ?? {}, tags, before, now);
+  const { available, pushed } = await newerImages(platform, view.spec.containers ?? {}, tags, before, now);
   const earlier = await earlierImages(platform, name);
   const obstacleOf = ({ container, digest, since }: Candidate): string | undefined => {
     if (before.failed.includes(digest)) return 'was part of a failed update';
@@ -79,7 +85,7 @@ export async function updateApp(
   const due = available.filter((each) => (retagged.includes(each) ? withCatalog : obstacleOf(each) === undefined));
   const checked = { ...before, checkedAt: now, available, notified: standing };
   await apps.put(name, checked);
-  if (available.length === 0) return { text: standing };
+  if (available.length === 0) return { text: `${standing}${describePushed(pushed)}`.slice(0, 1_000) };
   if (due.length === 0) {
     const reasons = available.map((each) => `the newest ${each.image} ${obstacleOf(each) ?? 'waits for the others'}`);
     return { text: `${name} stays as it is: ${[...new Set(reasons)].join('; ')}` };
@@ -175,17 +181,19 @@ async function newerImages(
   tags: Readonly<Record<string, string>>,
   { available }: AppRecord,
   now: number,
-): Promise<Candidate[]> {
+): Promise<{ available: Candidate[]; pushed: string[] }> {
   const found: Candidate[] = [];
+  const pushed = new Set<string>();
   for (const [container, { image: present, pin }] of Object.entries(containers)) {
     const image = tags[container] ?? present;
-    const { createdAt, ...newest } = await api.call('images.inspect', { image, refresh: true });
+    const { createdAt, isPushed, ...newest } = await api.call('images.inspect', { image, refresh: true });
+    if (isPushed === true) pushed.add(image);
     if (newest.digest === pin?.digest) continue;
     const seenAt = available.find(({ digest }) => digest === newest.digest)?.since ?? now;
     const since = createdAt !== null && createdAt > EARLIEST_BUILD ? Math.min(createdAt, seenAt) : seenAt;
     found.push({ container, image, ...newest, since });
   }
-  return found;
+  return { available: found, pushed: [...pushed] };
 }
 
 /**

@@ -62,7 +62,7 @@ export const apps: Scenes = {
     prepare: (reader) => reader.run('cd feeds'),
     examples: {
       'app up$': { prints: /feeds: 1 of 1 replicas healthy on \w+\n +http:\/\/feeds\.local/ },
-      '--from-docker': { testedBy: 'test/lan/moving-in.test.ts' },
+      '--from-docker': { testedBy: 'test/lan/moving-in-from-laptop.test.ts' },
     },
   },
 

@@ -198,6 +198,7 @@ export class Layouts {
         epoch: states.get(name)?.epoch,
         folderNode: this.#records.deploymentsOf(name).folderNode,
         ...this.#homeOf(name, states.get(name)),
+        isMovingIn: this.#records.definitions.local.get(name)?.value.movingIn !== undefined,
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
     return { cluster, layouts, plans };

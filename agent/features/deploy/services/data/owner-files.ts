@@ -98,6 +98,7 @@ export async function compareFiles(
   const wanted = new Map(listing.hashes);
   const delivered = await readManifest(editor, volume);
   const base = new Map(delivered?.hashes);
+  const fetched = new Map(listing.fetched);
   const hasNewContent = (path: string): boolean => wanted.get(path) !== base.get(path);
   const executables = new Set(listing.executables);
   const deliveredExecutables = new Set(delivered?.executables);
@@ -122,7 +123,12 @@ export async function compareFiles(
         if (actual[index] !== base.get(path)) changedByApp.add(path);
       } else if (actual[index] === (base.get(path) ?? MISSING)) result.sent.push(path);
       else if (actual[index] === wanted.get(path)) result.settled.push(path);
-      else if (hasNewContent(path)) result.conflicts.push({ path });
+      else if (!hasNewContent(path)) continue;
+      else if (wanted.get(path) === fetched.get(path)) result.settled.push(path);
+      else if (actual[index] === fetched.get(path)) {
+        result.sent.push(path);
+        result.rebased = [...(result.rebased ?? []), path];
+      } else result.conflicts.push({ path });
     }
   }
   const owned = new Set(delivered?.origin === listing.origin ? delivered.owned : []);

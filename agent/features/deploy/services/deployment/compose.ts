@@ -34,7 +34,7 @@ import { planImages } from './images.ts';
 import { withPlannedFiles } from './imported-files.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { noteKeptVariables } from './kept-values.ts';
-import { nodeToName } from './move-in.ts';
+import { nodeToName, noteCopiedImages } from './move-in.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import { earlierSourceOf } from './earlier-source.ts';
@@ -42,8 +42,9 @@ import { refuseStaleFiles } from './replaced-files.ts';
 import { planSource, type Translation } from './source.ts';
 import { occupiedBy, publicationFor } from '../cluster/endpoints.ts';
 
-async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
-  const { volumes } = await acting.api.call('volumes.inventory', {});
+async function volumesOf({ acting, name, moveIn }: Draft): Promise<ExistingVolumes> {
+  // What an interrupted move has copied may be older than Docker's data, so each preparation plans to copy everything.
+  const { volumes = [] } = moveIn?.isPreparation === true ? {} : await acting.api.call('volumes.inventory', {});
   const names = volumes.filter(({ service }) => service === name).map((volume) => volume.name);
   return { names, holder: (await acting.use('volumes')).holderOf(name)?.node };
 }
@@ -125,7 +126,7 @@ async function planAppImages(draft: Draft, app: Translation['app'], pull: boolea
 /** Stores a source with a definition that was made from it earlier, for the app `name`. */
 export async function attachSource(
   draft: Draft,
-  source: AppSource,
+  { fetched: _fetched, ...source }: AppSource,
   spec: ServiceSpec,
   name = draft.name,
 ): Promise<Translation['app']> {
@@ -154,8 +155,13 @@ export async function carrySource(
   return planPrivateValues(draft, privateText(app), keepers);
 }
 
-export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
+export async function composeSpec(
+  draft: Draft,
+  { fetched, ...source }: AppSource,
+  pull: boolean,
+): Promise<ServiceSpec> {
   const { name, current } = draft;
+  draft.fetched = fetched;
   if (current !== undefined && current.containers === undefined)
     throw new Fault(errors.invalidComposeFile, `${name} is the name of a service that is not an app`, {
       next: advise`Choose another name. ${inTerminal('In a terminal, use --name.')}`,
@@ -220,6 +226,7 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   await requireExternalVolumes(draft, translation);
   await refuseStaleFiles(draft, translation, volumes);
   const withFiles = await withPlannedFiles(draft, translation, spec, volumes);
+  if (draft.moveIn === undefined) await noteCopiedImages(draft, withFiles);
   return withAvailableName(draft, app.naming, withFiles, fromFile.publish);
 }
 

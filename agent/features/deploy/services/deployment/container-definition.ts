@@ -81,9 +81,12 @@ export async function checkPushers(
           .map((each) => each.spec)
       : []),
   ];
-  const accepted = permissions.isProtected(name)
-    ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each)))
-    : [];
+  // The images of an app from Docker have had its data all along. The plan names who copied them.
+  const isFromDocker = current !== undefined && records.deploymentsOf(name).dockerNode !== undefined;
+  const accepted =
+    permissions.isProtected(name) || isFromDocker
+      ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each)))
+      : [];
   const images = await platform.use('images');
   for (const { image, pin } of Object.values(spec.containers)) {
     const pusher = pin === undefined || accepted.includes(pin.digest) ? undefined : images.pusherOf(image, pin.digest);

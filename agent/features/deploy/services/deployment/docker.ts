@@ -35,8 +35,10 @@ export function withDockerVolumes(
     }
     for (const { target, path } of brought) {
       const mount = mounts.find((each) => each.target === target);
-      if (mount?.type === 'volume' && !imports.some(({ volume }) => volume === mount.source))
-        imports.push({ volume: mount.source, path, isRequired: !existing.includes(mount.source) });
+      if (mount?.type !== 'volume' || imports.some(({ volume }) => volume === mount.source)) continue;
+      const exists = existing.includes(mount.source);
+      // The mover has filled it since the preparation.
+      if (!exists || draft.moveIn === undefined) imports.push({ volume: mount.source, path, isRequired: !exists });
     }
   }
   return { ...spec, containers, volumes };

@@ -46,6 +46,8 @@ export interface Draft {
   /** The settings from commands that the new definition has. Set only if it is made from a file. */
   overrides?: Overrides;
   moveIn?: MoveIn | undefined;
+  /** The source's `fetched`. It is never stored, because a hash lets a reader test a guess at a private file. */
+  fetched?: Readonly<Record<string, string>> | undefined;
   /** The node that has the app's live folders, if the source comes from there. */
   folderNode?: string | undefined;
   /** The folders that each resolved image declares as volumes, by digest. An image that cannot be read now is absent. */

@@ -49,8 +49,8 @@ export async function planFiles(
     } else if (holder === undefined || !names.includes(volume)) {
       if (!isGlobal(spec) || tree.isPartial(file)) await planImport(draft, volume, path, tree.isPartial(file));
     } else if (mount?.subpath === undefined || tree.isPartial(file)) {
-      const text = `${path} is too large or cannot be read, so it is not compared with the app's file. To replace that, run \`robonet volume import ${name}/${volume} ${path}\`.`;
-      effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
+      const text = `${path} is too large or cannot be read, so it is not compared, and ${name} keeps its own file. If you have edited yours, send it with \`robonet app cp\`.`;
+      if (draft.moveIn === undefined) effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     } else if (mayCompareFiles(draft)) {
       const listing = listingOfFile(mount.subpath, tree.bundle(file));
       const next = inTerminal(

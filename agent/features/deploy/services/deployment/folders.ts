@@ -1,4 +1,5 @@
 /** Plans what happens to the writable folders beside a Compose file: the first copy, and later edits. */
+import { join } from 'node:path/posix';
 import { errors } from '../public/compose/errors.ts';
 import { ownerFilesOf } from '../public/containers.ts';
 import { volumeTitle } from '../public/volume-names.ts';
@@ -109,9 +110,9 @@ export async function planFolders(
         subject: volume,
         text: `${volumeTitle(volume)}: fill from ${path}`,
       });
-    } else if (isPartial) {
+    } else if (isPartial && draft.moveIn === undefined) {
       const unread = listOf(listing.unread.map((each) => (each === '' ? path : `${path}/${each}`)));
-      const text = `Changes to ${unread} may be missing: links, unreadable files, and files beyond the size limits are not compared. Send them with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
+      const text = `${name} keeps its own ${unread}: links, unreadable files, and files beyond the size limits are not compared. If you have edited such a file, send it with \`robonet app cp\`.`;
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
     }
     if (!canSend || hashes.length === 0) continue;
@@ -137,12 +138,26 @@ export async function planFolders(
   return digests;
 }
 
+/** Returns the hashes with which a folder's files were fetched, by their paths in the folder. */
+function fetchedIn(
+  fetched: Readonly<Record<string, string>>,
+  folder: string,
+  { hashes }: FolderListing,
+): [string, string][] {
+  const byPath = new Map(Object.entries(fetched));
+  return hashes.flatMap(([file]): [string, string][] => {
+    const hash = byPath.get(join(folder, file));
+    return hash === undefined ? [] : [[file, hash]];
+  });
+}
+
 export async function compare(
-  { name, acting }: Draft,
-  { volume, listing }: Folder,
+  { name, acting, fetched = {} }: Draft,
+  { volume, path, listing: files }: Folder,
   holder: string,
   { adopt = false, signal }: { readonly adopt?: boolean; readonly signal: AbortSignal },
 ): Promise<FileComparison> {
+  const listing = { ...files, fetched: fetchedIn(fetched, path, files) };
   const [result] = await Array.fromAsync(
     acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [listing] }),
   );
@@ -188,11 +203,15 @@ export async function planEdits(
       effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
   };
   const comparison = await compare(draft, folder, holder, { signal: draft.signal });
-  const { hasManifest, isEdited, sent, settled, conflicts, removed, deleted } = comparison;
+  const { hasManifest, isEdited, sent, rebased = [], settled, conflicts, removed, deleted } = comparison;
 
   const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
-  if (!hasManifest || settled.length > 0) {
-    const hashes = listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file));
+  if (!hasManifest || settled.length + rebased.length > 0) {
+    // The version that the owner has fetched becomes the base, against which the node then merges the edit.
+    const bases = fetchedIn(draft.fetched ?? {}, path, listing).filter(
+      ([file]) => !isBaseUnknown && rebased.includes(file),
+    );
+    const hashes = [...listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file)), ...bases];
     draft.steps.push(async ({ signal }) => {
       await compare(draft, { ...folder, listing: { ...listing, hashes } }, holder, { adopt: true, signal });
     });
@@ -237,7 +256,7 @@ function conflictFault(
     next:
       folder.next ??
       inTerminal(
-        `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+        `Fetch the app's version with \`robonet app cp ${name} CONTAINER:PATH FILE\` and edit that, or send yours the other way. Then run \`robonet app up\`.`,
       ),
   });
 }

@@ -2,6 +2,7 @@
 import { errors, refused } from '../public/errors.ts';
 import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { lastSpecOf } from './data-effects.ts';
 import type { Draft, Step } from './draft.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
@@ -28,7 +29,8 @@ export async function planImages(
       draft.effects.push({ kind: 'pushed-image', level: 'change', subject: image, text });
       draft.steps.push(() => Promise.reject(new Fault(errors.serviceDefinitionRefused, `${image} has not been built`)));
     } else if (!pins.has(image)) {
-      const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
+      const refresh = refreshed.some((other) => containers[other]?.image === image);
+      const query = queryFor(draft, image, refresh);
       const { volumes, ...pin } = await acting.api.call('images.resolve', { ...query, withVolumes: true }, { signal });
       if (volumes !== undefined) draft.imageVolumes.set(pin.digest, volumes);
       pins.set(image, pin);
@@ -37,6 +39,20 @@ export async function planImages(
     pinned[name] = { ...container, image, pin: pins.get(image) };
   }
   return pinned;
+}
+
+interface Query {
+  readonly image: string;
+  readonly refresh: boolean;
+  readonly running?: string | undefined;
+}
+
+/** An app that moves in gets the very images that Docker runs, whatever their names mean in the mesh. */
+function queryFor(draft: Draft, image: string, refresh: boolean): Query {
+  const copied = draft.moveIn?.images?.[image];
+  if (copied !== undefined) return { image: `${image.replace(/@.*/, '')}@${copied}`, refresh: false };
+  const { containers = {} } = draft.current ?? lastSpecOf(draft) ?? {};
+  return { image, refresh, running: Object.values(containers).find((each) => each.image === image)?.pin?.digest };
 }
 
 /** Returns the images of this definition that the mesh does not have yet. */
@@ -60,7 +76,7 @@ export function withPresentPins(spec: ServiceSpec, present: ServiceSpec | undefi
   return { ...spec, containers: Object.fromEntries(containers) };
 }
 
-function pull({ acting }: Draft, query: { image: string; refresh: boolean }, planned: ImagePin): Step {
+function pull({ acting }: Draft, query: Query, planned: ImagePin): Step {
   return async ({ signal, report }) => {
     for await (const { text, pin } of acting.api.stream('images.pull', query, { signal })) {
       if (pin === undefined) report(text);

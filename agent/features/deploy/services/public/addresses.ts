@@ -51,9 +51,9 @@ export function boundAddressesOf({ containers, publish }: ServiceSpec): readonly
   return [...new Set(addresses)].filter((address) => address !== publish?.address);
 }
 
-/** What to do about an app whose move from Docker has not finished. A partial copy is never continued. */
+/** What to do about an app whose move from Docker has not finished. */
 export const moveAgainAdvice = (name: string): string =>
-  `run \`robonet app down ${name}\` and, if it has volumes, \`robonet volume remove ${name}\`. Docker still has its data, so you can then run \`robonet app up --from-docker\` again.`;
+  `run \`robonet app up --from-docker\` again. Docker still has the data. To stay with Docker, run \`robonet app down ${name}\` and \`docker compose start\`.`;
 
 export function floatingAdvice(name: string, { containers }: ServiceSpec): string {
   const command = containers === undefined ? `service update ${name} --address IP` : `app address ${name} IP`;

@@ -225,8 +225,8 @@ export async function confirmEffects(
 /** Fills the new volumes from this computer's folders. */
 export async function importFolders(
   client: AgentClient,
-  { name, folder, substitutes }: CommandRequest,
-  { imports }: DeploymentPlan,
+  { name, folder, substitutes }: Pick<CommandRequest, 'name' | 'folder' | 'substitutes'>,
+  { imports }: Pick<DeploymentPlan, 'imports'>,
   context: VerbContext,
 ): Promise<void> {
   const { output, signal } = context;

@@ -3,7 +3,7 @@ import { errorRemedies, terminalPassages } from '#agent/platform/health/remedy-s
 import * as z from 'zod';
 import type { Immutable } from '#agent/platform/contract/contract.ts';
 import { approvalReason } from '#agent/platform/contract/inputs.ts';
-import { containerName, imagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, digestSchema, imagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { appSource } from './source.ts';
 import { serviceName, serviceSpec, text } from './spec.ts';
 
@@ -16,6 +16,7 @@ const someContainers = z.array(containerName).max(64).optional().describe('only 
 
 const moveIn = z.strictObject({
   node: z.string().optional().describe('the identity of the node on which Docker runs it'),
+  images: z.record(text, digestSchema).optional().describe('by name, the copies of the images that Docker runs'),
   isPreparation: z
     .boolean()
     .optional()

@@ -238,6 +238,10 @@ export const folderListing = z.object({
   executables: z.array(text).default([]),
   origin: text.describe('the computer and folder that were read'),
   unread: z.array(text).readonly(),
+  fetched: z
+    .array(z.tuple([text, z.string().length(64)]))
+    .optional()
+    .describe('the hashes that files had when the owner copied them out of the app'),
 });
 export type FolderListing = z.infer<typeof folderListing>;
 export const fileComparison = z.object({
@@ -245,7 +249,9 @@ export const fileComparison = z.object({
   /** Whether the owner has changed a file since the last delivery. */
   isEdited: z.boolean(),
   sent: z.array(z.string()),
-  /** Edited files that the app already has with the same content. */
+  /** The files of `sent` that the app has changed, and that the owner has fetched since. */
+  rebased: z.array(z.string()).optional(),
+  /** Edited files that the app already has with the same content, or that the owner has only fetched from it. */
   settled: z.array(z.string()),
   /**
    * The files that both the owner and the app have changed. For the first few, `text` is the start of the app's

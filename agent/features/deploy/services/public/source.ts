@@ -49,6 +49,10 @@ export const appSource = z.strictObject({
     .describe('the files of read-only mounts that are private values; the agent adds to it'),
   folderUses: z.record(path, folderUse).optional().describe('what mounted folders become, by relative path'),
   node: z.string().max(100).optional().describe('the identity of `host`, if it is a node that can run the app'),
+  fetched: z
+    .record(path, z.hex().length(64))
+    .optional()
+    .describe('by relative path, the SHA-256 that a file had when it was copied out of the app'),
   outside: paths.optional().describe('what was read from outside the project'),
 });
 export type AppSource = Readonly<z.infer<typeof appSource>>;

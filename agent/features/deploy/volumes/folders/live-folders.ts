@@ -268,6 +268,7 @@ export class LiveFolders implements FolderControl {
       ...folder,
       isDeleted: isWholeSetDeleted || isVolumeDeleted,
       isUsed: isCurrent && plan !== undefined ? plan.use !== 'removed' : undefined,
+      isMovingIn: plan?.isMovingIn === true,
       hasNewEpoch: isCurrent && set.record.epoch !== folder.epoch,
       lease: set === undefined || holder === undefined || isClosed ? 'none' : this.#leaseOf(set, holder, source),
     });

@@ -6,6 +6,8 @@ export interface FolderFacts extends Pick<FolderRecord, 'state' | 'isUnwanted'> 
   readonly isDeleted: boolean;
   /** Whether an app uses the volume. Undefined until this agent has read the record with a quorum, and has a plan. */
   readonly isUsed: boolean | undefined;
+  /** True while Docker may still use the folder. */
+  readonly isMovingIn: boolean;
   /** True if the volume has begun another epoch since its files were returned. */
   readonly hasNewEpoch: boolean;
   /**
@@ -17,13 +19,14 @@ export interface FolderFacts extends Pick<FolderRecord, 'state' | 'isUnwanted'> 
 
 export type FolderStep = 'none' | 'forget' | 'close' | 'protect' | 'adopt' | 'show' | 'give-back';
 
-export function nextFolderStep({ state, isUnwanted, isDeleted, isUsed, hasNewEpoch, lease }: FolderFacts): FolderStep {
+export function nextFolderStep(facts: FolderFacts): FolderStep {
+  const { state, isUnwanted, isDeleted, isUsed, isMovingIn, hasNewEpoch, lease } = facts;
   if (isDeleted) return 'forget';
   // A returned folder has the app's newest files only until the volume can change again.
   if (state === 'returned') return isUsed === true || hasNewEpoch ? 'forget' : 'none';
   const mustReturn = isUsed === false || isUnwanted || state === 'returning';
   if (state === 'claimed' && mustReturn) return 'forget';
-  if (state === 'claimed') return lease === 'valid' ? 'adopt' : 'none';
+  if (state === 'claimed') return lease === 'valid' && isUsed === true && !isMovingIn ? 'adopt' : 'none';
   if (lease === 'unknown') return 'none';
   if (lease !== 'valid') return lease === 'none' ? 'close' : 'protect';
   if (state === 'adopting') return 'adopt';

@@ -3,6 +3,7 @@ import { lstatSync, statSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
+import { rememberFetched } from './fetched-files.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
@@ -210,6 +211,7 @@ async function copyAll(
     ];
     output.line(printable(`${volume}: ${counts.join(', ')}.`));
   }
+  rememberFetched(context.env, result.copied);
   // The copies end in any order.
   for (const paths of Object.values(result)) paths.sort();
   left.sort((a, b) => (a.path < b.path ? -1 : 1));

@@ -68,6 +68,8 @@ export interface VolumePlan {
   >;
   /** Whether the service should run. `stopped`: it is scaled to 0. `removed`: no service uses these volumes. */
   readonly use: 'running' | 'stopped' | 'removed';
+  /** True until the app has moved in from Docker, which may still use its folders. */
+  readonly isMovingIn?: boolean | undefined;
   /** True if a standby takes over only on the owner's command. */
   readonly isManual?: boolean | undefined;
   /**

@@ -1,15 +1,16 @@
 /** Reads an app from this computer's files, and collects its source. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path/posix';
 import type { AgentClient } from '#agent/api/client.ts';
+import { fetchedFiles } from '#agent/features/deploy/volumes/public/fetched-files.ts';
 import type { CommandRequest } from '#agent/features/deploy/services/public/deploy.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
-import { portablePath } from '#core/node/portable-path.ts';
+import { nativePath, portablePath } from '#core/node/portable-path.ts';
 import { APP_LIMITS as LIMITS } from '#agent/lib/compose/limits.ts';
 import { buildImages, hasSource } from './build-images.ts';
 import { type FolderPlan, type LocalProject, planFolderUses } from './folder-uses.ts';
@@ -146,11 +147,11 @@ interface MeshReading extends LocalReading {
 const mountsHostPath = ({ containers }: App['spec']): boolean =>
   Object.values(containers).some(({ mounts = [] }) => mounts.some(({ type }) => type === 'host'));
 
-/** Translates a project again, with the volumes that its app has and with the use of each folder. */
+/** Translates a project again, with the volumes that its app has and with the use of each folder. With `isNew`, as if the mesh had nothing of the app. */
 export async function readForMesh(
   client: AgentClient,
   first: LocalReading,
-  choices: Pick<LocalProject, 'on' | 'mayClaim'>,
+  { isNew = false, ...choices }: Pick<LocalProject, 'on' | 'mayClaim'> & { readonly isNew?: boolean },
   context: VerbContext,
 ): Promise<MeshReading> {
   const { signal } = context;
@@ -158,10 +159,10 @@ export async function readForMesh(
   const { name, spec, mountedFolders } = first.app;
   const needsDefinition = mountedFolders.size > 0 || mountsHostPath(spec) || !first.findings.warnings.every(isRepeated);
   const services = needsDefinition ? await client.call('services.list', {}, { signal }) : [];
-  const deployed = services.find((each) => each.name === name)?.spec;
+  const deployed = isNew ? undefined : services.find((each) => each.name === name)?.spec;
   const hasVolumes = (spec.volumes ?? deployed?.volumes) !== undefined;
   const { volumes = [] } = hasVolumes ? await client.call('volumes.inventory', {}, { signal }) : {};
-  const existing = volumes.filter(({ service }) => service === name).map((volume) => volume.name);
+  const existing = isNew ? [] : volumes.filter(({ service }) => service === name).map((volume) => volume.name);
   const known = { volumes, isDeployed: deployed !== undefined };
   const second = existing.length === 0 ? first : readApp(first.options, existing);
   const { app, project, local } = second;
@@ -169,6 +170,18 @@ export async function readForMesh(
   const { directory } = project;
   const folders = await planFolderUses(client, { app, directory, local, deployed, existing, ...choices }, context);
   return { ...(folders.uses.size === 0 ? second : readApp(first.options, existing, folders)), folders, ...known };
+}
+
+/** Returns the source's `fetched`, if the user has copied some of its files out of an app. */
+function fetchedPartOf({ files, directory = '' }: AppSource, { env }: VerbContext): Pick<AppSource, 'fetched'> {
+  const known = fetchedFiles(env);
+  if (known.size === 0) return {};
+  const fetched = Object.keys(files).flatMap((file) => {
+    const path = nativePath(resolve(directory, file));
+    const hash = existsSync(path) ? known.get(realpathSync(path)) : undefined;
+    return hash === undefined ? [] : [[file, hash] as const];
+  });
+  return fetched.length === 0 ? {} : { fetched: Object.fromEntries(fetched) };
 }
 
 interface Choices {
@@ -213,10 +226,11 @@ export async function composeRequest(
   const unbuilt = build === 'dry-run' && builds.length > 0 ? builds.map(({ image }) => image) : undefined;
   const starts = (options.services?.length ?? 0) > 0 && { starts: [...(options.services ?? [])] };
   const replaced = Object.keys(images).length > 0 && { images };
+  const sent = { ...source, on, ...fetchedPartOf(source, context) };
   return {
     name,
     folder: source.directory,
     live: reading.folders?.live,
-    target: { kind: 'compose', source: { ...source, on }, pull, unbuilt, ...replaced, ...starts },
+    target: { kind: 'compose', source: sent, pull, unbuilt, ...replaced, ...starts },
   };
 }

@@ -7,8 +7,8 @@ import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { compressionOf, MAGIC_BYTES } from './public/compression.ts';
-import { errors } from './public/errors.ts';
+import { compressionOf, MAGIC_BYTES } from './compression.ts';
+import { errors } from './errors.ts';
 import {
   type Descriptor,
   descriptor,
@@ -19,7 +19,7 @@ import {
   OCI,
   parseDocument,
   plainManifest,
-} from './public/manifests.ts';
+} from './manifests.ts';
 
 const dockerManifest = z.array(
   z.object({ Config: z.string(), RepoTags: z.array(z.string()).nullish(), Layers: z.array(z.string()) }),

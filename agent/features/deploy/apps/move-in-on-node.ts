@@ -1,0 +1,145 @@
+/**
+ * `robonet app up --from-docker NODE:FOLDER`. It runs the move in an approved shell on that node, and signs its requests
+ * here, so that the admin's key stays on this computer (docs/internals/deployments.md#moving-in).
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved, requestLines } from '#agent/features/cluster/approvals/public/approval.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
+import { runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
+import { deployService, planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
+import { planOf } from '#agent/features/deploy/services/public/plan-texts.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { findMember } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { type MoveReport, reportIn, REPORTS_VARIABLE } from './move-in-reports.ts';
+
+/** Matches `NODE:FOLDER`. On Windows, a single letter before the colon is a drive. */
+const ON_NODE = HAS_WINDOWS_PATHS ? /^(\w[\w.-]+):(.*)$/s : /^(\w[\w.-]*):(.*)$/s;
+
+/** The options that the command on the node gets too. */
+const PASSED_OPTIONS = ['file', 'name', 'profile', 'service', 'envFile', 'on', 'canary', 'reason'] as const;
+
+/**
+ * Runs the command in the folder `$1` as `sudo -E` by the folder's owner would, so that `~` in a Compose file is that
+ * user's home. Docker and Git run as root, and so must not read that user's settings.
+ */
+const SCRIPT = `cd -- "$1" || exit ${String(EXIT.badInput)}
+shift
+SUDO_UID=$(stat -c %u .) SUDO_GID=$(stat -c %g .)
+home=$(getent passwd "$SUDO_UID" | cut -d: -f6)
+export SUDO_UID SUDO_GID DOCKER_CONFIG="$HOME/.docker" GIT_CONFIG_GLOBAL=/dev/null ${REPORTS_VARIABLE}=1
+HOME=\${home:-$HOME} exec robonet app up --from-docker --context local "$@"`;
+
+export const namesNode = (invocation: Invocation): boolean => ON_NODE.test(invocation.argument(0) ?? '');
+
+export async function moveInOnNode(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { signal } = context;
+  const [, reference = '', folder = ''] = ON_NODE.exec(invocation.argument(0) ?? '') ?? [];
+  if (!folder.startsWith('/'))
+    throw new Fault(ERROR_CODE.invalidCommandLine, printable(`the folder on ${reference} must be an absolute path`), {
+      next: printable(`Write it as in ${reference}:/home/pi/wiki.`),
+    });
+  const client = clientFor(invocation);
+  const node = findMember((await client.call('status', {}, { signal })).nodes, reference);
+  const isDryRun = invocation.flag('dryRun');
+  const words = [folder, ...passedWords(invocation, context)];
+  if (isDryRun || !invocation.flag('yes')) {
+    const code = await runOn(node, [...words, '--dry-run'], () => Promise.resolve(), invocation, context);
+    if (isDryRun || code !== EXIT.ok) return code;
+    await confirm(signal);
+  }
+  // Later, the shell reads the terminal.
+  await (await currentAdmin(client, context))?.unlock();
+  const onReport = async ({ request, moved }: MoveReport): Promise<void> => {
+    if (request !== undefined) await signForNode(client, node, request, context);
+    if (moved !== undefined) await adopt(client, moved, context);
+  };
+  return runOn(node, [...words, '--yes'], onReport, invocation, context);
+}
+
+function passedWords(invocation: Invocation, { output: { json, quiet } }: VerbContext): string[] {
+  const flags = [...(json ? ['--json'] : []), ...(quiet ? ['--quiet'] : [])];
+  return [...invocation.arguments.slice(1), ...typedOptions(invocation, PASSED_OPTIONS), ...flags];
+}
+
+/** Returns these options as they are typed, as far as the invocation has them. */
+function typedOptions(invocation: Invocation, names: readonly OptionName[]): string[] {
+  return names.flatMap((name) => {
+    const flag = `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
+    return [invocation.value(name) ?? []].flat().map((value) => `${flag}=${value as string}`);
+  });
+}
+
+/** Runs the script through `robonet shell`, and returns its exit code. */
+async function runOn(
+  node: NodeView,
+  words: readonly string[],
+  onReport: (report: MoveReport) => Promise<void>,
+  invocation: Invocation,
+  { output, env }: VerbContext,
+): Promise<number> {
+  const connection = typedOptions(invocation, ['socket', 'context']);
+  const [program = '', ...command] = selfCommand();
+  command.push('shell', node.aid, '--user=root', '--yes', '--reason=to move an app in from Docker', ...connection);
+  const shell = spawn(program, [...command, '--', 'sh', '-c', SCRIPT, 'sh', ...words], {
+    env,
+    // It may have to ask for the key's passphrase.
+    stdio: [process.stdin.isTTY ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+  });
+  const closed = once(shell, 'close');
+  try {
+    for await (const line of createInterface({ input: shell.stdout })) {
+      const report = reportIn(line);
+      if (report === undefined) output.raw(`${line}\n`);
+      else await onReport(report);
+    }
+  } catch (error) {
+    shell.kill('SIGINT');
+    throw error;
+  } finally {
+    await closed;
+  }
+  return shell.exitCode ?? EXIT.failed;
+}
+
+/** Shows and signs a request of the move. Throws unless it is a change of the store that this node has asked for. */
+export async function signForNode(
+  client: AgentClient,
+  node: Pick<NodeView, 'aid' | 'name'>,
+  request: string,
+  context: VerbContext,
+): Promise<void> {
+  const view = await client.call('request', { request }, { signal: context.signal });
+  if (view.by.aid !== node.aid || view.operation !== 'store-write')
+    throw new Fault(
+      ERROR_CODE.approvalNotGranted,
+      printable(`${node.name} named a request that is not part of the move`),
+      {
+        next: 'Read it with `robonet requests`.',
+      },
+    );
+  context.output.note(...requestLines(view, context.output.notePalette.dim));
+  await approved(client, { request, value: null }, context);
+}
+
+/** Makes the admin the author of an app that needed no approval, which protects its volumes as an `app up` would. */
+async function adopt(client: AgentClient, name: string, context: VerbContext): Promise<void> {
+  if ((await currentAdmin(client, context)) === null) return;
+  const request = { name, target: { kind: 'start' }, adopt: true } as const;
+  const plan = await planDeployment(client, request, context.signal);
+  if (plan.needsApproval) return;
+  await applyChange(deployService, request, planOf(request, plan), () => runnerOf(client, context));
+}
