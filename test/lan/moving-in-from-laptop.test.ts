@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { dockerTree } from './lab/base-tree.ts';
 import { debianImages } from './lab/debian-images.ts';
+import { waitFor } from './lab/wait-for.ts';
 import { eventually, provision, sh } from './stage/backup-site.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
@@ -88,7 +89,7 @@ test('an app that needed no approval is protected, and takes an edit and an upda
   await laptop('robonet app up --from-docker a:/home/pi/site --yes');
   expect(await sh(lan.host('b'), '! robonet volume export site site.tar --dry-run')).toContain('site is protected');
 
-  await sh(lan.host('laptop'), 'mkdir site; cat >site/compose.yaml; robonet app up site', file('two'));
+  await sh(lan.host('laptop'), 'mkdir site; cat >site/compose.yaml; robonet app up site --yes', file('two'));
   expect(await page()).toBe('running');
   await laptop('robonet app update site --yes');
   expect(await page()).toBe('newer');
@@ -111,15 +112,16 @@ test('a dropped file and an edited configuration are on another node after a pow
   await project('runuser -u pi -- sh -c "sed -i s/old/new/ config/settings; echo letter >consume/scan.pdf"');
   const droppedAt = Date.now();
   expect(await laptop('robonet app exec papers web -- cat /consume/scan.pdf')).toBe('letter');
-  await expect
-    .poll(
-      async () => (await volume()).copies.some(({ snapshotAt, isComplete }) => snapshotAt > droppedAt && isComplete),
-      {
-        timeout: 180_000,
-        interval: 2_000,
-      },
-    )
-    .toBe(true);
+  // Writes from the host pass no gate, so they are safe only once a copy has them.
+  await waitFor('a copy has the file', { withinMs: 60_000, everyMs: 2_000 }, async () => {
+    const sinceMs = Date.now() - droppedAt;
+    const { copies } = await volume();
+    expect(
+      copies.some(({ ageMs, isComplete }) => isComplete && (ageMs ?? Infinity) < sinceMs),
+      JSON.stringify(copies),
+    ).toBe(true);
+    return true;
+  });
   await lan.host('a').powerCut();
   const files = 'robonet app exec papers web -- cat /consume/scan.pdf /config/settings';
   expect(await eventually(lan.host('laptop'), files)).toContain('letter\nname=new');

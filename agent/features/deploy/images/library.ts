@@ -297,7 +297,8 @@ export class Library {
     const own = this.records.local.get(digest)?.value;
     if (pusher !== undefined && own !== undefined) {
       const uses = await usesOf(this.#platform);
-      const isProtected = uses.some((use) => use.digest === digest && use.protectedNames !== undefined);
+      const protectedNames = uses.flatMap((use) => (use.digest === digest ? (use.protectedNames ?? []) : []));
+      const isProtected = protectedNames.some((each) => parseReference(each).name === name);
       // A write would take away an admin's trust in the image, or decide whether a protected app keeps it.
       if (isProtected || tagged === digest || own.copiedAs?.[name] === tagged) return pin;
     }

@@ -119,6 +119,15 @@ describe('an image from Docker', () => {
     expect(await plannedImage('site', compose({ image }))).toBe(copied);
   });
 
+  test('stays with its app if a protected app runs the same image under another name', async () => {
+    await admin.call('images.tag', { image: 'localhost/twin:1', digest: await upload('twin') });
+    await deploy(admin, 'safe', compose({ image: 'localhost/twin:1', cap_add: ['NET_ADMIN'] }));
+    vi.spyOn(ImageSource.prototype, 'resolve').mockRejectedValue(new Error('the registry was asked'));
+    const web = { image: 'registry.invalid/twin:1' };
+    const copied = await moveIn('twin', web);
+    expect(await plannedImage('twin', compose(web))).toBe(copied);
+  });
+
   test("gets an admin's private values only after a confirmation, and only in the app that it came with", async () => {
     const web = { image: 'localhost/own:1' };
     await moveIn('notes', web, 'local');
