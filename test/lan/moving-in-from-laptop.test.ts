@@ -83,14 +83,14 @@ test('an app that needed no approval is protected, and takes an edit and an upda
   const file = (hostname) => `services: {web: {image: '${name}', hostname: ${hostname}, volumes: [/data]}}`;
   const page = () => laptop('robonet app exec site -- cat /www/index.html');
   await registry.push(await tinyImage({ name, text: 'newer' }), 'site:latest');
-  await project('docker load', await tinyImage({ name, text: 'running' }));
+  await project('docker load', await tinyImage({ name, text: 'older' }));
   await project('mkdir ../site; cd ../site; cat >compose.yaml; docker compose up -d', file('one'));
   await laptop(`robonet config set images.insecure ${registry.address} --yes`);
   await laptop('robonet app up --from-docker a:/home/pi/site --yes');
   expect(await sh(lan.host('b'), '! robonet volume export site site.tar --dry-run')).toContain('site is protected');
 
   await sh(lan.host('laptop'), 'mkdir site; cat >site/compose.yaml; robonet app up site --yes', file('two'));
-  expect(await page()).toBe('running');
+  expect(await page()).toBe('older');
   await laptop('robonet app update site --yes');
   expect(await page()).toBe('newer');
 });
