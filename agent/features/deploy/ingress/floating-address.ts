@@ -6,6 +6,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
 import { holdAddress } from './address-scripts.ts';
 import { Claim, LEASE_MS, RENEW_MS } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -28,6 +29,8 @@ export class FloatingAddress {
   #device: string | undefined;
   #running: Promise<void> | undefined;
   #refusedSince: number | undefined;
+  /** The number of attempts that have failed since this node last held the address. */
+  #failures = 0;
 
   constructor(platform: Platform, address: string, onChange: () => void) {
     this.#platform = platform;
@@ -60,8 +63,11 @@ export class FloatingAddress {
       } catch (error) {
         this.failure = messageOf(error);
         this.#device = undefined;
+        // The first retries come soon, because a former holder may answer for the address for a few more seconds.
+        const delayMs = Math.min(SECOND * 2 ** this.#failures, 3 * LIMITS.retryMs);
+        this.#failures += 1;
         systemClock
-          .after(3 * LIMITS.retryMs, () => {
+          .after(delayMs, () => {
             this.failure = undefined;
           })
           .unref();
@@ -90,6 +96,7 @@ export class FloatingAddress {
     let script: Spawned | undefined;
     let ended: Promise<string> | undefined;
     let written = -Infinity;
+    let wasInterrupted = false;
     const extend = (): void => {
       const expiry = claim.expiry(voters());
       if (script === undefined || expiry <= written) return;
@@ -125,6 +132,7 @@ export class FloatingAddress {
           );
           started.stdout.once('data', () => {
             this.isHeld = true;
+            this.#failures = 0;
             record('took');
             this.#onChange();
           });
@@ -134,6 +142,7 @@ export class FloatingAddress {
           systemClock.after(RENEW_MS, () => resolve(undefined));
           if (script?.stdout.destroyed === true) void ended?.then(resolve);
         });
+        wasInterrupted = failure !== undefined;
         if (failure !== undefined) throw new Error(failure);
       }
     } finally {
@@ -141,8 +150,9 @@ export class FloatingAddress {
       await ended;
       if (this.isHeld) record('gave up');
       this.isHeld = false;
-      // Only a script that ended by itself has certainly removed the address. Otherwise the promises must run out.
-      if (script === undefined || (await script.exited.catch(() => null)) === 0)
+      // Only a script that ended with its input has certainly removed the address. One that systemd stops at a shutdown
+      // also exits with 0, but may leave the address, so the promises must then run out.
+      if (script === undefined || (!wasInterrupted && (await script.exited.catch(() => null)) === 0))
         for (const voter of voters()) void ask(voter, true);
     }
   }

@@ -1,7 +1,8 @@
 /** Stands for the root scripts that check and hold a floating address. */
 import { uptime } from 'node:os';
 import { PassThrough } from 'node:stream';
-import { Network, type NetworkHost } from '../os/network.ts';
+import type { SimMachine } from '../machine.ts';
+import { Network } from '../os/network.ts';
 import { currentProcess } from '../os/processes.ts';
 import { now } from '../os/time.ts';
 
@@ -12,8 +13,9 @@ export const isAddressScript = ({ name }): boolean => /^(?:floating address|chec
 export function runAddressScript({ name, command }) {
   const address: string = command.at(-2);
   const agent = currentProcess();
-  const host = agent.host as NetworkHost;
-  const stdin = new PassThrough();
+  const host = agent.host as SimMachine;
+  // The input of a real process ignores late writes too.
+  const stdin = new PassThrough().on('error', () => undefined);
   const stdout = new PassThrough();
   const stderr = new PassThrough();
   const { promise: exited, resolve } = Promise.withResolvers<number>();
@@ -25,6 +27,7 @@ export function runAddressScript({ name, command }) {
   const script = { stdin, stdout, stderr, exited, describeExit: () => 'ended' };
   const { leases } = Network.current;
   const other = Network.current.holdersOf(address).find((each) => Network.current.isUncut(host, each));
+  if (other !== undefined) Network.current.addressConflicts += 1;
   if (other !== undefined) stderr.write(`${address} is taken by the device ${other.name}`);
   if (other !== undefined || name.startsWith('check')) {
     exit(other === undefined ? 0 : TAKEN);
@@ -34,11 +37,15 @@ export function runAddressScript({ name, command }) {
   const release = (): void => void leases.delete(lease);
   leases.add(lease);
   agent.resources.add(release);
+  // At a shutdown, systemd stops the script, and the address stays until it expires.
+  const isStopped = (): boolean => host.workloads.manager.isSystemStopping;
   stdin.on('data', (lines) => {
+    if (isStopped()) return exit(0);
     if (lease.until === 0) stdout.write('held\n');
     lease.until = now() + Number(String(lines).trim().split('\n').at(-1)) * 10 - uptime() * 1_000;
   });
   stdin.on('end', () => {
+    if (isStopped()) return exit(0);
     agent.resources.delete(release);
     release();
     exit(0);

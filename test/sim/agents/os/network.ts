@@ -31,6 +31,8 @@ export class Network {
   /** That of the run in progress. */
   static current: Network;
   readonly hosts: NetworkHost[] = [];
+  /** How often a host has found a floating address in use. */
+  addressConflicts = 0;
   /** The floating addresses on the hosts' interfaces, each with the time at which the kernel removes it. */
   readonly leases = new Set<{ readonly address: string; readonly host: NetworkHost; until: number }>();
   readonly sites = new Sites<NetworkHost>();

@@ -101,6 +101,24 @@ export const scenarios: Record<string, Scenario> = {
     await expectNoMoves(world, 10_000);
   },
 
+  async 'an address leaves a node that shuts down only once it has expired there, and is tried again soon'(world) {
+    await Owner.setUp(world, 3, 0);
+    await up(world, 'mqtt');
+    const first = await together(world, 20_000, ['mqtt']);
+    await sleep(10_000);
+    await first.shutDown(() => sleep(8_000));
+    const second = await together(world, 15_000, ['mqtt']);
+    assert.equal(world.network.addressConflicts, 0);
+
+    first.powerOn();
+    await sleep(15_000);
+    const to = world.members.find((each) => each !== first && each !== second);
+    world.network.leases.add({ address: ADDRESS, host: world.main.host, until: now() + 8_000 });
+    await world.must(`app move mqtt ${to.name} --yes`);
+    assert.equal(await together(world, 15_000, ['mqtt']), to);
+    assert(world.network.addressConflicts > 0);
+  },
+
   async 'running apps join an address, unless they can never run on one node'(world) {
     await Owner.setUp(world, 2, 0);
     await up(world, 'mqtt');
