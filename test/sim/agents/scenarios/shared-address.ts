@@ -13,7 +13,7 @@ const ADDRESS = '10.77.0.50';
 const APPS = {
   mqtt: { ports: ['1883:1883'], volumes: ['data:/data'] },
   dns: { ports: ['53:53', '53:53/udp'], volumes: ['data:/data'] },
-  proxy: { ports: ['80:8080', '443:8443'] },
+  proxy: { ports: ['80:8080', '443:8443', '127.0.0.1:8088:8088'] },
   wiki: { ports: ['8081:8080'] },
   rival: { ports: ['1883:1883'] },
 };
@@ -78,6 +78,7 @@ export const scenarios: Record<string, Scenario> = {
     const second = await together(world, 25_000);
     await outage;
     await expectNoMoves(world, 20_000);
+    assert(!(await problemsOf(world)).some(({ code }) => code === 'SERVICE_ADDRESS_CHANGED'));
     void inject(world, 'reboot', second, 60_000);
     await sleep(3_000);
     assert.notEqual(await together(world, 20_000), second);

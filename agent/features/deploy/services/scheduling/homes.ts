@@ -38,10 +38,12 @@ export class Homes {
     placement: Placement,
     reportOf: (node: string) => NodeReport | undefined,
   ): Home | undefined {
-    const { records, nodes, volumes } = this.#parts;
+    const { records, nodes, volumes, layouts } = this.#parts;
     const { folderNode: lastFolderNode, formerNodes = [] } = records.deploymentsOf(name);
     const folderNode = hasVolumes(spec) ? lastFolderNode : undefined;
     if (!needsHome(spec, folderNode)) return undefined;
+    // For a port on 127.0.0.1, an app does not leave the apps that share its address.
+    if (folderNode === undefined && layouts.groupOf(name) !== undefined) return undefined;
     const { home: before, replicas, proven, arrival } = placement;
     const [replica] = replicas;
     const holder = volumes.holderOf(name, spec);

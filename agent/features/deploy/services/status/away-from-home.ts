@@ -68,8 +68,12 @@ export class AwayFromHome {
   #reasonOf(absence: Absence, name: string, spec: ServiceSpec, home: NodeView): string {
     switch (absence) {
       case 'ready':
-      case 'settling':
+      case 'settling': {
+        const group = this.#parts.layouts.groupOf(name);
+        const isKept = group !== undefined && (group.anchor !== name || !group.nodes.includes(home.aid));
+        if (isKept) return `It stays with the other apps that have the address ${group.address}`;
         return 'Its return waits for a hold, an update or the copy of its volumes';
+      }
       case 'offline':
         return `It returns when ${home.name} is back`;
       case 'drained':
