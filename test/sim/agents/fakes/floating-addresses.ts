@@ -1,10 +1,10 @@
 /** Stands for the root scripts that check and hold a floating address. */
 import { uptime } from 'node:os';
 import { PassThrough } from 'node:stream';
-import type { SimMachine } from '../machine.ts';
-import { Network } from '../os/network.ts';
+import { Network, type NetworkHost } from '../os/network.ts';
 import { currentProcess } from '../os/processes.ts';
 import { now } from '../os/time.ts';
+import type { FakeWorkloads } from './workloads.ts';
 
 const TAKEN = 3;
 
@@ -13,7 +13,7 @@ export const isAddressScript = ({ name }): boolean => /^(?:floating address|chec
 export function runAddressScript({ name, command }) {
   const address: string = command.at(-2);
   const agent = currentProcess();
-  const host = agent.host as SimMachine;
+  const host = agent.host as NetworkHost & { workloads: FakeWorkloads };
   // The input of a real process ignores late writes too.
   const stdin = new PassThrough().on('error', () => undefined);
   const stdout = new PassThrough();
