@@ -144,6 +144,21 @@ export const scenarios: Record<string, Scenario> = {
     clearInterval(timer);
   },
 
+  async 'an update succeeds although an unchanged container is still starting when its trial ends'(world) {
+    await Owner.setUp(world, 1, 0);
+    const helper = { ...CONTAINER, healthcheck: { ...CONTAINER.healthcheck, start_period: '60s' } };
+    await up(world, {}, { helper });
+    programOf(world, 'helper').context.exit(1);
+    assert(await world.until(() => programOf(world, 'helper'), 10_000, 50));
+    const starting = Object.assign(programOf(world, 'helper'), { isBusy: true });
+    const update = up(world, { environment: { RELEASE: '2' } }, { helper });
+    await sleep(25_000);
+    assert.equal(await visit('films'), null);
+    starting.isBusy = false;
+    const { code, err } = await update;
+    assert.deepEqual([code, starting.ending], [0, undefined], err);
+  },
+
   async 'a closed port is reported, and fails no deployment and restarts nothing'(world) {
     await Owner.setUp(world, 1, 0);
     for (const RELEASE of ['1', '2']) {

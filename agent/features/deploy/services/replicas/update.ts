@@ -305,7 +305,7 @@ export class Update {
 
   /**
    * Judges the trial; call this in each of its rounds. Returns the verdict once the version is committed and clients
-   * reach it, and undefined otherwise.
+   * reach it. Returns undefined before that, or if the regular checks must still decide about its health.
    */
   async judge(running: ProcessState, failure: string | null): Promise<Verdict | undefined> {
     const attempt = this.#attempt;
@@ -331,7 +331,10 @@ export class Update {
     this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
     await this.data.release(attempt.assignment.spec);
     await this.#hold.release(this.#name);
-    return failure === null ? verdict : { state: 'overdue', detail: failure };
+    if (failure === null) return verdict;
+    // The regular checks await an unchanged container that is still starting, as at any start.
+    const isOnlyStarting = verdict.state === 'passed' && running.unready === failure && !hasFaultyContainer(running);
+    return isOnlyStarting ? undefined : { state: 'overdue', detail: failure };
   }
 
   /**
@@ -491,6 +494,9 @@ export class Update {
     return permissions.refusal(name, earlier, authors[last], 1) === null ? earlier : undefined;
   }
 }
+
+const hasFaultyContainer = ({ containers = [], hasBrokenDns = false }: ProcessState): boolean =>
+  hasBrokenDns || containers.some(({ state }) => ['unhealthy', 'restarting', 'failed'].includes(state));
 
 function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
   const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
