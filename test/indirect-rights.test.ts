@@ -69,7 +69,7 @@ const compose = (page) => ({
 const sealed = (secret) => ({ name: secret, envelope: seal(secret, 'value', readers) });
 
 /** `a` is the only voter, and `b` a member without a key. */
-let mesh, a, b, admin, spec, source, readers;
+let mesh, a, b, admin, spec, source, bundle, readers;
 const callers = {};
 
 /** The method, its input, and the outcome for a member. An operator below admin is always refused. */
@@ -101,7 +101,7 @@ const ROUTES = {
     ['services.source', { name, withPrivate: true }, 'refused'],
     ['images.get-blob', () => ({ digest: source }), 'refused'],
     ['images.prune', () => ({ image: `any@${source}` }), /is in use/],
-    ['images.prune', () => ({ image: `any@${spec.containers.web.mounts[0].source}` }), /is in use/],
+    ['images.prune', () => ({ image: `any@${bundle}` }), /is in use/],
   ],
   'private values': [
     ['services.confirm-node', { node: 'b' }, 'waits'],
@@ -274,7 +274,9 @@ beforeAll(async () => {
   await admin.call('images.tag', { image, digest: newer });
   served = foreign;
   [{ spec }] = await admin.call('services.list', { name });
-  source = new Records(a.platform('services').store).sourceOf(name).digest;
+  const records = new Records(a.platform('services').store);
+  source = records.sourceOf(name).digest;
+  [bundle] = records.storedBundlesOf(name, spec);
   readers = await admin.call('secrets.readers', { name: 'any', nodes: ['a'] });
 
   const flags = { isPinned: true, isPaused: false, isDegraded: false };

@@ -46,7 +46,7 @@ describe('a member without a key', { timeout: 240_000 }, () => {
   /** Histories, and what the agents derive from definitions. */
   const BOOKKEEPING = [
     /^(store|kv-operator|members)\/|^\w+\/nodes\/|\/changed-by\//,
-    /^services\/trusted\/(histories|placements|deployments)/,
+    /^services\/trusted\/(histories|placements|deployments|sealings)|^secrets\/trusted\/data-keys\//,
     /^workflows\/trusted\/(definitions|cursors|status|removed)/,
     /^plugins\/retained|^alerts\/trusted\/alerts|^pools\/trusted\/(journal|problems)/,
   ];

@@ -127,7 +127,11 @@ export interface Feature {
   /** Phrases for `robonet do`, voice and the web console. */
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Explains to an approver each write that the feature passes to `store.requestApproval`. */
-  readonly requestText?: () => Promise<{ readonly rules: readonly WriteRule[] }>;
+  readonly requestText?: () => Promise<{
+    readonly rules: readonly WriteRule[];
+    /** Returns a function that decrypts a value of the feature, given its key within the feature, if this node can. */
+    readonly decrypterOf?: (platform: Platform) => Promise<(key: string, value: Uint8Array) => Uint8Array>;
+  }>;
   /**
    * How the feature's state is backed up: a loader of its state kinds, a string that says why it has no state, or
    * `omits`, which names state in the replicated store that the owner must set up again. A test requires one of the

@@ -60,6 +60,7 @@ export interface CommandView {
         readonly danger: string;
         readonly text: string;
         readonly publicText?: string | undefined;
+        readonly hasAppValues?: boolean | undefined;
         readonly isDetail?: boolean | undefined;
       }[]
     | undefined;

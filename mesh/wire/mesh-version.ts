@@ -4,7 +4,7 @@
  */
 
 /** The highest mesh version this agent supports. */
-export const MESH_VERSION = 3;
+export const MESH_VERSION = 4;
 
 /** The highest version that HELLO, a genesis or a log entry can name. */
 export const MESH_VERSION_MAX = 256;

@@ -9,10 +9,10 @@ import { readWords } from '#mesh/approvals/word-args.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { stagedKey, stagedWrites } from '#mesh/store/approved.ts';
 import { withDenial } from './denials.ts';
-import { effectsOf, featureOf, summarize, unexplained } from './effects.ts';
+import { type ApproverView, effectsOf, featureOf, summarize, unexplained } from './effects.ts';
 import type { Write } from '#mesh/store/types.ts';
 
-type Approver = Pick<Platform, 'node' | 'features' | 'members' | 'workloads'>;
+type Approver = Pick<Platform, 'node' | 'features' | 'members' | 'workloads' | 'platformOf'>;
 
 /**
  * The longest wait for the list of what a node holds. A node that does not respond must not delay `status` or its own
@@ -45,10 +45,11 @@ export async function explainRequest(approver: Approver, view: CommandView): Pro
   if (view.phase === 'open' && REMOVALS.includes(view.operation)) return withOnlyCopies(approver, view);
   if (view.operation !== 'store-write' || view.phase !== 'open') return withDenial(approver, view);
   const all = await effectsOfRequest(approver, view.id);
-  const effects = all.map(({ danger, text, publicText, isDetail }) => ({
+  const effects = all.map(({ danger, text, publicText, hasAppValues, isDetail }) => ({
     danger,
     text,
     ...(publicText !== undefined && { publicText }),
+    ...(hasAppValues && { hasAppValues }),
     ...(isDetail && { isDetail }),
   }));
   // An approved transaction is no longer staged.
@@ -72,16 +73,47 @@ async function withOnlyCopies({ workloads }: Approver, view: CommandView): Promi
   return { ...view, what: [view.what, ...losses].join('; '), grants: [...losses, ...(view.grants ?? [])] };
 }
 
-export async function effectsOfRequest({ node, features, members }: Approver, id: string): Promise<readonly Effect[]> {
-  const writes = writesOf({ node }, await node.approvals.entry(id));
-  if (writes === undefined) return [unexplained('its content is missing or was replaced')];
+/** A waiting transaction and this node's copy of the store, with the values that their features can decrypt here. */
+interface ReadableRequest extends Pick<ApproverView, 'rules' | 'stored'> {
+  readonly writes: readonly Write[];
+}
+
+/** Returns undefined if the request's writes are missing, replaced or unreadable. */
+export async function readRequest(approver: Approver, entry: Uint8Array): Promise<ReadableRequest | undefined> {
+  const { node, features } = approver;
+  const writes = writesOf({ node }, entry);
+  if (writes === undefined) return undefined;
   const touched = new Set(writes.map(featureOf));
   const rules = new Map<string, readonly WriteRule[]>();
-  for (const { name, requestText } of features)
-    if (touched.has(name) && requestText !== undefined) rules.set(name, (await requestText()).rules);
-  return effectsOf(writes, {
+  const decrypters = new Map<string, (key: string, value: Uint8Array) => Uint8Array>();
+  for (const feature of features) {
+    const text = touched.has(feature.name) ? await feature.requestText?.() : undefined;
+    if (text !== undefined) rules.set(feature.name, text.rules);
+    if (text?.decrypterOf !== undefined)
+      decrypters.set(feature.name, await text.decrypterOf(approver.platformOf(feature)));
+  }
+  const decrypt = (key: string, value: Uint8Array): Uint8Array => {
+    const [feature = ''] = key.split('/');
+    return decrypters.get(feature)?.(key.slice(feature.length + 1), value) ?? value;
+  };
+  return {
     rules,
-    stored: (key) => node.store.local.get(key)?.value,
+    writes: writes.map((write) =>
+      write.kind === 'put' ? { ...write, value: decrypt(write.key, write.value) } : write,
+    ),
+    stored(key) {
+      const value = node.store.local.get(key)?.value;
+      return value && decrypt(key, value);
+    },
+  };
+}
+
+export async function effectsOfRequest(approver: Approver, id: string): Promise<readonly Effect[]> {
+  const { node, members } = approver;
+  const request = await readRequest(approver, await node.approvals.entry(id));
+  if (request === undefined) return [unexplained('its content is missing or was replaced')];
+  return effectsOf(request.writes, {
+    ...request,
     nameOf: (aid) => members.list().find((member) => member.aid === aid)?.name ?? `the unknown node ${aid}`,
   });
 }

@@ -123,7 +123,11 @@ export interface StateKindOn<Host, Value> {
   readonly isFirst?: boolean;
   /** True if the kind is restored last, after the volumes are restored and the apps have started. */
   readonly isLast?: boolean;
-  list(platform: Host, parts: readonly OptionalPart[]): Promise<StateItem<Value>[]> | StateItem<Value>[];
+  list(
+    platform: Host,
+    parts: readonly OptionalPart[],
+    by?: Principal,
+  ): Promise<StateItem<Value>[]> | StateItem<Value>[];
   /**
    * Streams a blob's content. Any node may request any id, so only a kind with `blobAccess` may return confidential
    * data.

@@ -18,6 +18,8 @@ export interface Effect {
   readonly purpose?: string;
   /** Replaces `text` for viewers and users, if that has the arguments of a command. */
   readonly publicText?: string;
+  /** True if `text` has values of an app. A node without an operator's key then gets `publicText`, even as an approver. */
+  readonly hasAppValues?: boolean;
   /** True if this effect is only one setting of a change that another effect describes. */
   readonly isDetail?: boolean;
   /**

@@ -64,6 +64,8 @@ interface Options<Value> {
    * nobody.
    */
   expires?(value: Value): boolean;
+  /** Whether `value` is `before` in another stored form. Such a write is no change, if it keeps the author. */
+  isRewrite?(before: Value, value: Value): boolean;
   /** Describes a change of the definition, for the timeline. */
   describe(name: string, value: Value | null, before: Value | null): Change;
 }
@@ -122,6 +124,13 @@ export class DefinitionHistory<Value> {
     const last = versions.at(-1);
     const change = store.lastChange(key);
     const before = (last?.value ?? null) as Value | null;
+    const keepsAuthor = last !== undefined && isDeepStrictEqual(last.by, author && asJson(author));
+    if (keepsAuthor && before !== null && value !== null && this.#options.isRewrite?.(before, value) === true) {
+      const rewritten = versions.with(-1, { ...last, revision, value });
+      this.#file(name).writeJson({ mesh: node.credentials.meshId(), versions: rewritten });
+      this.#newest().set(name, { revision, exists: true });
+      return undefined;
+    }
     const isExpiry =
       value === null && author === undefined && before !== null && this.#options.expires?.(before) === true;
     const writer = change?.revision === revision && change.writer !== '' && !isExpiry ? change.writer : undefined;

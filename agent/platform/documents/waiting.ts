@@ -47,6 +47,7 @@ export const command = z.strictObject({
         danger: text.describe('`unexplained`, `access`, `loss` or `change`'),
         text,
         publicText: text.optional().describe('without the arguments of commands'),
+        hasAppValues: flag.optional().describe('`text` has variables or arguments of an app'),
         isDetail: flag.optional(),
       }),
     )

@@ -60,7 +60,7 @@ function without(value: unknown, ...names: readonly string[]): Fields {
 
 const RULES: readonly Rule[] = [
   {
-    keys: /^services\/(?:trusted\/(?:definitions|placements|histories|deployments)|approved\/_updaters)\/([^/]{1,100})/,
+    keys: /^services\/(?:trusted\/(?:definitions|placements|histories|deployments|sealings)|approved\/_updaters)\/([^/]{1,100})/,
     scope: appScope,
   },
   // A device evaluates the thresholds on its own metrics.

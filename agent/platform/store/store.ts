@@ -53,6 +53,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   readonly #schema: z.ZodType<Value> | undefined;
   #hasWarned = false;
   #decoded: WeakMap<Entry, Entry<Value>> | undefined;
+  #convert: ((value: Value, key: string) => Value) | undefined;
 
   readonly local: LocalReads<Value> = {
     get: (key) => {
@@ -117,6 +118,12 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   /** Decodes each stored value once, for keys that loops read all the time. Readers then share the value, and must not change it. */
   cached(): this {
     this.#decoded ??= new WeakMap();
+    return this;
+  }
+
+  /** Passes each value that is read through `convert`, with its key. */
+  readWith(convert: (value: Value, key: string) => Value): this {
+    this.#convert = convert;
     return this;
   }
 
@@ -201,7 +208,8 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     if (known !== undefined) return known;
     // A new view, because msgpackr attaches a DataView to what it reads.
     const value = this.#parse(entry.key, () => unpack(entry.value.subarray()));
-    const decoded = { ...entry, key: entry.key.slice(this.#prefix.length), value };
+    const key = entry.key.slice(this.#prefix.length);
+    const decoded = { ...entry, key, value: this.#convert?.(value, key) ?? value };
     this.#decoded?.set(entry, decoded);
     return decoded;
   }

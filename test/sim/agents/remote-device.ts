@@ -4,6 +4,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
+import { decryptText } from '#agent/lib/secrets/data-cipher.ts';
 import { unseal } from '#agent/lib/secrets/envelope.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { audienceOf } from '#agent/platform/store/audiences.ts';
@@ -57,15 +58,29 @@ function* filesUnder(folder: string): Iterable<Buffer> {
 }
 
 /** Every secret and share in its copy of the store, tried with its key. */
-function openedSecrets({ store, directory }): string[] {
+function openedSecrets({ store, directory }, prefix = 'approved/'): string[] {
   const path = join(directory, 'node.key');
   if (!existsSync(path)) return [];
   const key = createPrivateKey(readFileSync(path));
-  return store.local.list('approved/').entries.flatMap(({ key: entry, value }) => {
-    const name = entry.slice('approved/'.length);
+  return store.local.list(prefix).entries.flatMap(({ key: entry, value }) => {
+    const name = entry.slice(prefix.length);
     const shares = store.local.list(`trusted/shares/${name}/`).entries.map((share) => ({ ...value, ...share.value }));
     return [value, ...shares].flatMap((envelope) => unseal(name, envelope, key) ?? []);
   });
+}
+
+/** Returns what the data keys of apps decrypt among the base64 in a text. */
+function decryptedWith(keys: readonly string[], text: string): string[] {
+  const ciphertexts = text.match(/[A-Za-z\d+/]{40,}={0,2}/g) ?? [];
+  return ciphertexts.flatMap((each) =>
+    keys.flatMap((key) => {
+      try {
+        return decodings(decryptText(key, each));
+      } catch {
+        return [];
+      }
+    }),
+  );
 }
 
 /** Also what its base64 stands for, to any depth. */
@@ -88,8 +103,11 @@ export function readableTexts(machine: SimMachine): Promise<string[]> {
     const files = [...filesUnder(platform.stateDirectory)];
     const volumes = [...machine.disk.medium.trees.values()].flatMap((tree) => [...tree.volumes.values()]);
     const opened = [...openedSecrets(platform), ...decryptedValues(platform)];
+    const texts = [...files.map((bytes) => bytes.toString('latin1')), ...opened];
+    const dataKeys = openedSecrets(platform, 'trusted/data-keys/');
     return [
-      ...[...files.map((bytes) => bytes.toString('latin1')), ...opened].flatMap(decodings),
+      ...texts.flatMap(decodings),
+      ...texts.flatMap((text) => decryptedWith(dataKeys, text)),
       ...files.map((bytes) => bytes.toString('hex')),
       ...volumes.flatMap((volume) => [...volume.values()]),
     ];

@@ -44,7 +44,7 @@ export function start(platform: Platform): Service<'approvals'> {
         return null;
       },
       'approvals.denials': (_, { principal }) =>
-        denialsFor(platform, principal).map((view) => requestFor(principal, view)),
+        denialsFor(platform, principal).map((view) => requestFor(platform, principal, view)),
       'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
       'approvals.operators': async () =>
         (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
@@ -58,7 +58,7 @@ export function start(platform: Platform): Service<'approvals'> {
         return withDenial(platform, await node.answerRequest(request, approves, reason));
       },
       request: async ({ request }, { principal }) =>
-        requestFor(principal, await explainRequest(platform, node.highRiskRequest(request))),
+        requestFor(platform, principal, await explainRequest(platform, node.highRiskRequest(request))),
       policy: () => node.policy(),
       log: (_, { principal }) => {
         // The keys decrypt the arguments and reasons of requests. The signatures can be verified without them.

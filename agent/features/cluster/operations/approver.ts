@@ -1,6 +1,6 @@
 /** Each voter approves a step's high-risk request if it follows from what an admin signed, judged from its own copy of both. */
 import { isExactOrderOf } from '#agent/features/cluster/approvals/public/intent.ts';
-import { effectsOfRequest, writesOf } from '#agent/lib/requests/explain-request.ts';
+import { effectsOfRequest, readRequest } from '#agent/lib/requests/explain-request.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -43,11 +43,12 @@ async function isCovered(platform: Platform, mandate: Mandate, request: string, 
     const isDetermined = follows(kind, mandate, origin) && kind.needsSignature?.(mandate.input, origin) !== true;
     return isDetermined && isExactOrderOf(order, origin);
   }
-  const writes = writesOf(platform, entry)?.map((write) =>
+  const readable = await readRequest(platform, entry);
+  const writes = readable?.writes.map((write) =>
     write.kind === 'put' ? { ...write, value: unpack(write.value) } : write,
   );
   const stored = (key: string): unknown => {
-    const value = platform.node.store.local.get(key)?.value;
+    const value = readable?.stored(key);
     return value && unpack(value.subarray());
   };
   const revisionOf = (key: string): number => platform.node.store.local.get(key)?.revision ?? 0;

@@ -47,10 +47,13 @@ function addressedTo(platform: Platform, principal: Principal, status: StatusAns
   const reader = { role: principal.role, actsAsAdmin: authority.actsAsAdmin(principal), onlyVoter };
   // A problem about a request quotes its description.
   const textFor = (text: string): string =>
-    status.approvals.reduce((shown, view) => shown.replace(view.what, () => requestFor(principal, view).what), text);
+    status.approvals.reduce(
+      (shown, view) => shown.replace(view.what, () => requestFor(platform, principal, view).what),
+      text,
+    );
   return {
     ...status,
-    approvals: status.approvals.map((view) => requestFor(principal, view)),
+    approvals: status.approvals.map((view) => requestFor(platform, principal, view)),
     problems: [
       ...status.problems.map((problem) => forReader({ ...problem, text: textFor(problem.text) }, reader)),
       ...denialNotices(platform, principal),

@@ -131,8 +131,9 @@ describe('on agents', () => {
     expect((await call('services.plan', { name, target })).needsApproval).toBe(false);
     await deploy(target);
     const platform = a.platform('services');
+    const { dataKeys } = await platform.use('secrets');
     expect(
-      new Permissions(platform, new Records(platform.store)).refusal(name, await specOf(), undefined, 0),
+      new Permissions(platform, new Records(platform.store, dataKeys)).refusal(name, await specOf(), undefined, 0),
     ).toBeNull();
     expect(await call('services.catalog-updates', {})).toEqual([]);
 

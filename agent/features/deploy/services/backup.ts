@@ -12,12 +12,24 @@ import { planService } from './backups/restore.ts';
 import { blobId, parseBlobId, savedService, type SavedService } from './records/saved-service.ts';
 import { Records } from './records/records.ts';
 import { isLost, loadSource, wholeSource } from './records/stored-source.ts';
+import { Encryption } from './cluster/encryption.ts';
+import type { Parts } from './cluster/parts.ts';
+import { filesOf } from './records/sealed-files.ts';
 
 const VALUES_IN_BACKUP: Touch = {
   kind: 'admin',
   action: 'back up apps that somebody else deployed, except by an approved schedule',
   right: { action: 'read the variables, arguments and files of all apps for a backup', isComplete: true },
 };
+
+/** Names the files of an app whose key is out of reach. Reading them fails, so the backup keeps its earlier copy of the app. */
+const UNDECRYPTED = 'undecrypted';
+
+async function decrypting(platform: Platform): Promise<Pick<Parts, 'records' | 'encryption'>> {
+  const { dataKeys } = await platform.use('secrets');
+  const records = new Records(platform.store, dataKeys);
+  return { records, encryption: new Encryption(platform, records, dataKeys) };
+}
 
 async function itemOf(
   platform: Platform,
@@ -30,13 +42,13 @@ async function itemOf(
   const holder = spec.volumes === undefined ? undefined : (await platform.use('volumes')).holderOf(name)?.node;
   const node = holder ?? records.placementOf(name).replicas[0]?.node ?? spec.on[0] ?? '';
   const nodeName = members.get(node)?.name ?? '';
-  const blobs: { id: string; on?: string[] }[] = bundlesOf(spec).map((digest) => ({
-    id: blobId('files', name, digest),
-  }));
+  const isEncrypted = spec.sealed !== undefined;
+  const bundles = isEncrypted ? [UNDECRYPTED] : bundlesOf(spec);
+  const blobs: { id: string; on?: string[] }[] = bundles.map((digest) => ({ id: blobId('files', name, digest) }));
   const omitted: string[] = [];
 
   const digest = records.sourceOf(name)?.digest;
-  if (digest !== undefined) {
+  if (digest !== undefined && !isEncrypted) {
     // If the source cannot be loaded, reading its blob later fails with the cause.
     const stored = await loadSource(platform, digest).catch(() => undefined);
     const isIncomplete =
@@ -82,8 +94,11 @@ async function itemOf(
 const services: StateKind<SavedService> = {
   kind: 'service',
   schema: savedService,
-  list: (platform, parts) =>
-    Array.fromAsync(new Records(platform.store).all(), ({ key, value }) => itemOf(platform, key, value.spec, parts)),
+  async list(platform, parts, by) {
+    const { records, encryption } = await decrypting(platform);
+    for (const { key } of records.all()) await encryption.borrow(key, by);
+    return Array.fromAsync(records.all(), ({ key, value }) => itemOf(platform, key, value.spec, parts));
+  },
   blobAccess: (id) => ({ files: undefined, source: 'private', host: 'host' } as const)[parseBlobId(id).type],
   touches(platform, by, id) {
     const context = { platform, records: new Records(platform.store) };
@@ -95,8 +110,10 @@ const services: StateKind<SavedService> = {
   },
   async *readBlob(platform, id) {
     const { type, service, reference } = parseBlobId(id);
+    const { records, encryption } = await decrypting(platform);
+    if (reference === UNDECRYPTED) throw encryption.keyFault(service);
     if (type === 'host') yield* packHostPath(platform, service, reference);
-    else if (type === 'files') yield Buffer.from(JSON.stringify(await (await platform.use('images')).files(reference)));
+    else if (type === 'files') yield Buffer.from(JSON.stringify(await filesOf(platform, records, service, reference)));
     else
       yield Buffer.from(
         JSON.stringify((await wholeSource(platform, service, reference, platform.authority.ofAgent('backups'))).source),

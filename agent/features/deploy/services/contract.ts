@@ -522,6 +522,23 @@ export const contract = {
       input: appKeysRequest,
       output: appKeysResponse,
     },
+    'services.lend-keys': {
+      summary: "The keys of an app's values and files, for a node that plans a change of the app or shows it.",
+      access: 'work',
+      touches: 'computed',
+      reveals: { what: 'the values and files of {name}' },
+      risk: 'read',
+      input: z.object({ name: serviceName }),
+      output: z.array(z.object({ name: z.string(), value: z.string() })),
+    },
+    'services.version-of': {
+      summary: 'The version of a definition with encrypted values, for a node that plans a change without the key.',
+      access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
+      input: z.object({ name: serviceName, spec: serviceSpec }),
+      output: z.string(),
+    },
     'services.folders': {
       summary: 'The service folders on this node that hold data.',
       access: 'read',
@@ -661,7 +678,7 @@ export const contract = {
     SERVICES_UNEVEN: 'the apps use far more of the memory of one node than of another, as after a failover',
     SERVICE_DEVICE_AMBIGUOUS: 'a device name of a service fits several devices of its node',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author, or its author is a revoked device',
-    SERVICE_PASSWORD_READABLE: 'a definition seems to hold a password, and every node or remote device can read it',
+    SERVICE_PASSWORD_READABLE: 'a definition seems to hold a password, and every remote device can read it',
     SERVICE_ULIMITS_UNAPPROVED: 'a service has raised ulimits that nobody has approved',
     NODE_PREPARED: 'this node has shared secrets with a node that the owner confirmed',
     NODE_UNPREPARED: 'a node lacks the packages, the private values or the certificate of an app that it may run',
@@ -679,6 +696,8 @@ declare module '#agent/platform/contract/contract.ts' {
   }
   interface Provided {
     services: {
+      /** Returns the files that a definition of the app names by `digest`. Throws unless this node has the app's key. */
+      filesOf(name: string, digest: string): ReturnType<Provided['images']['files']>;
       isOpenToManagers(name: string): boolean;
       provideCatalogUpdates(updates: CatalogUpdates): void;
       /** The standing approvals of unattended updates (`deployment/move-delegation.ts`). */

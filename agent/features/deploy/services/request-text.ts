@@ -7,6 +7,7 @@ import { describeAccess, describeRun, onlyStopsOrScales, purposeOfChange, titleO
 import { fieldDiffs, fieldStep } from './public/difference.ts';
 import type { HiddenValues } from './public/hidden-values.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
+import { hasValues } from './public/values.ts';
 import { isPrivileged, reachesBeyondItself, versionOf } from './public/versions.ts';
 import {
   access,
@@ -23,7 +24,8 @@ import {
 } from '#agent/platform/contract/request-text.ts';
 import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
-import { confirmation, CONFIRMATION_KEYS } from './preparation/confirmations.ts';
+import { CONFIRMATION_KEYS } from './cluster/confirmed.ts';
+import { confirmation } from './preparation/confirmations.ts';
 import { APPROVAL_KEYS } from './cluster/permissions.ts';
 import {
   definition,
@@ -35,11 +37,20 @@ import {
   describeRestore,
 } from './records/records.ts';
 import { delegation, type Delegation, DELEGATION_KEYS } from './records/delegations.ts';
+import { decryptRecord } from './records/decrypt-record.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 import { secretTitles } from '#mesh/approvals/secret-titles.ts';
 
 const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
 
 const specIn = (stored: unknown): ServiceSpec | undefined => definition.safeParse(stored).data?.spec;
+
+/** The requester chose the version of an encrypted definition, and only a node with the key can check it. */
+const unchecked = (name: string, { sealed }: ServiceSpec): readonly Effect[] =>
+  sealed === undefined
+    ? []
+    : [access(`use values for ${name} that this node cannot decrypt; a voter shows and checks them`)];
+
 const isChanged = (name: string, { names }: WriteContext): boolean => names(KEYS.definitions).includes(name);
 
 /**
@@ -56,6 +67,7 @@ const withProgram = (effect: Effect, spec: ServiceSpec): Effect => ({
   ...effect,
   text: `${effect.text}; it runs ${describeProgram(spec)}`,
   publicText: `${effect.text}; it runs ${nameProgram(spec)}`,
+  ...(hasValues(spec) && { hasAppValues: true }),
 });
 
 /** Describes each changed field, except the `omitted` ones. Whoever may not approve gets the texts without values. */
@@ -72,7 +84,7 @@ function fieldDetails(
   const publicTexts = after.containers === undefined ? [] : textsWith('all');
   return textsWith('passwords').map((text, index) => {
     const publicText = publicTexts[index] ?? text;
-    return { ...detail(text), ...(publicText !== text && { publicText }) };
+    return { ...detail(text), ...(publicText !== text && { publicText, hasAppValues: true }) };
   });
 }
 
@@ -105,12 +117,13 @@ function approval(key: string, context: WriteContext, replicas = 0): Explanation
 function explainFallback(name: string, { replicas, versions }: Placement, context: WriteContext): Explanation {
   const next = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
   if (next === undefined || replicas.length > 0) return undefined;
-  return Object.values(versions).flatMap((spec) =>
-    ofDefinition(name, spec, [
+  return Object.values(versions).flatMap((spec) => [
+    ...ofDefinition(name, spec, [
       withProgram(access(`if that fails, run the earlier version of ${name}${describeAccess(name, spec)}`), spec),
       ...fieldDetails(next, spec, 'if that fails, '),
     ]),
-  );
+    ...unchecked(name, spec),
+  ]);
 }
 
 function explainDelegation(key: string, value: Delegation, { current, nameOf }: WriteContext): Explanation {
@@ -171,7 +184,16 @@ function explainDefinition(
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
     ...fields,
   ];
-  return ofDefinition(name, spec, inOrderTo(purposeOfChange(name, stored, next), effects));
+  return [
+    ...ofDefinition(name, spec, inOrderTo(purposeOfChange(name, stored, next), effects)),
+    ...unchecked(name, spec),
+  ];
+}
+
+/** Lets a node with an app's key explain its definitions, and compare them with what an admin has signed. */
+export async function decrypterOf(platform: Platform): Promise<(key: string, value: Uint8Array) => Uint8Array> {
+  const { dataKeys } = await platform.use('secrets');
+  return (key, value) => decryptRecord(key, value, dataKeys);
 }
 
 export const rules: readonly WriteRule[] = [
@@ -203,7 +225,7 @@ export const rules: readonly WriteRule[] = [
   ...[KEYS.histories, PROTECTED_KEYS].map((prefix) =>
     onPut(prefix, z.unknown(), (name, _, context) => bookkeeping(name, context)),
   ),
-  ...[KEYS.histories, KEYS.placements, KEYS.deployments].map((prefix) => onDelete(prefix, ofRemoved)),
+  ...[KEYS.histories, KEYS.placements, KEYS.deployments, KEYS.sealings].map((prefix) => onDelete(prefix, ofRemoved)),
   ...Object.values(APPROVAL_KEYS).map((prefix) => onDelete(prefix, bookkeeping)),
   onPut(APPROVAL_KEYS.approvals, z.literal(true), (key, _, context) =>
     context.names(APPROVAL_KEYS.scopes).includes(key) && context.after(APPROVAL_KEYS.scopes + key) !== undefined

@@ -7,7 +7,7 @@ import { describePrincipal } from '#agent/platform/contract/principal.ts';
 import { type Execution, rightToExecute } from './public/rights.ts';
 import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
-import { fileTouches, mayReadSource, valueTouches } from './cluster/value-access.ts';
+import { fileTouches, hasSupplied, mayReadSource, valueTouches } from './cluster/value-access.ts';
 import { bundlesIn } from './public/containers.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { privateFilesOf } from './records/stored-source.ts';
@@ -75,6 +75,20 @@ export function touchesOf(parts: Parts): Touches<'services'> {
         return [{ kind: 'admin', action: `read the private files of ${name}`, excludesManagers: true }];
       const isFree = records.sourceOf(name, version) === undefined || mayReadSource(parts, name, principal, version);
       return isFree ? [] : [privateFilesOf(platform, name, principal)];
+    },
+    'services.lend-keys': async ({ name }, context) => {
+      const { node, witnesses = [] } = permissions.delegations.activeOf(name) ?? {};
+      const isUpdater = [node, ...witnesses].includes(context.from);
+      const spec = records.definitions.local.get(name)?.value.spec;
+      // Whoever may change an app can also move it to its own node.
+      const isAllowed =
+        !permissions.isProtected(name) ||
+        isUpdater ||
+        parts.encryption.isReader(name, context.from) ||
+        (spec !== undefined && hasSupplied(parts, name, context.principal, spec)) ||
+        isPlanning(name, context) ||
+        (await isFromBackupRunner(platform, context.from));
+      return isAllowed ? [] : [privateFilesOf(platform, name, context.principal)];
     },
     'services.private-source': ({ name }, context) =>
       isPlanning(name, context) ? [] : [privateFilesOf(platform, name, context.principal)],

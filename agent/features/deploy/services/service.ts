@@ -7,7 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { listCatalogUpdates } from './deployment/catalog-updates.ts';
 import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
-import { definitionFor } from './cluster/value-access.ts';
+import { definitionFor, mayReadValues } from './cluster/value-access.ts';
 import { errors } from './public/errors.ts';
 import { compareHere } from './data/deliver-files.ts';
 import { Preparations } from './deployment/preparations.ts';
@@ -69,13 +69,17 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { reportsViaLeader } from './status/leader-reports.ts';
 import { serviceInventory } from './status/inventory.ts';
 import { AppKeys, appKeysFor } from './cluster/app-keys.ts';
+import { filesOf } from './records/sealed-files.ts';
+import { Encryption } from './cluster/encryption.ts';
+import { AppEncrypter } from './preparation/encrypt-apps.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
   const secrets = await platform.use('secrets');
   const hardware = await platform.use('hardware');
   const holds = await platform.use('holds');
-  const records = new Records(store);
+  const records = new Records(store, secrets.dataKeys);
   const volumes: VolumeLink = new VolumeLink(platform, records, async (name, node, by) => {
     const { spec } = records.find(name).value;
     const member = members.find(node);
@@ -97,6 +101,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     diskStops: new DiskStops(platform, records),
     finishedJobs: new FinishedJobs(platform, records, (name) => volumes.replicate(name)),
     appKeys: new AppKeys(platform, records),
+    encryption: new Encryption(
+      platform,
+      records,
+      secrets.dataKeys,
+      (name, node) => volumes.states().get(name)?.standbys.includes(node) === true,
+    ),
     progress: new EventEmitter<{ change: [] }>().setMaxListeners(0),
   };
   const relay = new Relay(parts);
@@ -147,7 +157,15 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     onChange();
     local.onVolumesChange();
   });
-  const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
+  const onKeys = (): void => {
+    if (records.noticeKeys()) onChange();
+  };
+  const subscriptions = [
+    store.raw.onChange('secrets/trusted/', onKeys),
+    store.onChange('', onChange),
+    members.onChange(onChange),
+    changes.close,
+  ];
   platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
@@ -167,6 +185,17 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('sharing the private values of global apps', { every: LIMITS.checkMs }, () =>
     preparation.shareWithMatching().catch(ignoreLostQuorum),
   );
+  const encrypter = new AppEncrypter(parts, secrets.dataKeys);
+  platform.loop('encrypting apps', { every: LIMITS.checkMs, wakeOn }, () => encrypter.round().catch(ignoreLostQuorum));
+  /** Borrows the keys of the apps whose values the caller may read. */
+  const borrowFor = async (by: Principal, only?: string): Promise<void> => {
+    // Other features list the apps all the time, and need no values.
+    if (by.isOwnRead === true || by.kind === 'agent') return;
+    if (by.role !== 'admin' && by.role !== 'local') return;
+    for (const { key, value } of records.all())
+      if (key === (only ?? key) && value.spec.sealed !== undefined && mayReadValues(parts, key, by, value.spec))
+        await parts.encryption.borrow(key, by);
+  };
   const drills = new Drills(parts);
   health.loop('removing the copy of an interrupted drill').runUntilDone(() => drills.removeLeftovers());
   const kills = new MemoryKills(platform);
@@ -223,6 +252,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       provideCatalogUpdates: (updates) => {
         parts.catalogUpdates = updates;
       },
+      filesOf: (name, digest) => filesOf(platform, records, name, digest),
       isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name),
       async lastChangeOf(name) {
         const revision = (await records.definitions.get(name))?.revision ?? 0;
@@ -237,8 +267,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       move: (move, caller) => moveApp(parts, move, caller),
     },
     api: {
-      'services.definitions': (_, { principal }) =>
-        records.all().map(({ key, value }) => ({ name: key, spec: definitionFor(parts, key, principal, value.spec) })),
+      'services.definitions': async (_, { principal }) => {
+        await borrowFor(principal);
+        return records
+          .all()
+          .map(({ key, value }) => ({ name: key, spec: definitionFor(parts, key, principal, value.spec) }));
+      },
       'services.drill': (request, context) => drills.run(request, context),
       'services.fill-host-path': async ({ node, ...input }, { principal, body: upload, signal }) => {
         const results = platform.as(principal).streams.open(node, 'services.fill-here', input, { signal, upload });
@@ -295,6 +329,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.revert-node': (input, context) =>
         new Revert(parts, registry, preparations, input, context).run(changes),
       'services.list': async ({ name, skipRemote }, { principal }) => {
+        await borrowFor(principal, name);
         const views = await listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined);
         return views.map((view) => ({
           ...view,
@@ -310,11 +345,13 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           .map(({ key }) => key)
           .filter((name) => parts.permissions.delegations.activeOf(name) !== undefined),
       'services.delegate-updates': (input) => delegateUpdates(parts, input),
-      'services.history': ({ name }, { principal }) =>
-        listHistory(parts, changes, name).map((entry) => ({
+      'services.history': async ({ name }, { principal }) => {
+        await borrowFor(principal, name);
+        return listHistory(parts, changes, name).map((entry) => ({
           ...entry,
           spec: entry.spec && definitionFor(parts, entry.name, principal, entry.spec),
-        })),
+        }));
+      },
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);
@@ -337,6 +374,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
         witnessUpdate(parts, from, name, pins, withCatalog),
       'services.app-keys': (request, { from }) => appKeysFor(platform, from, request),
+      'services.version-of': ({ name, spec }) => parts.encryption.versionOf(name, spec),
+      'services.lend-keys': ({ name }) => [...parts.encryption.lend(name)],
       'services.progress': (_, { from }) => {
         nodes.remoteReports.expire(from);
         scheduling.wake();
@@ -384,7 +423,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.connect'(request, context) {
         yield* serveTunnel(await connectForRelay(parts, context.from, request), context);
       },
-      async *'services.drill-here'(request, { upload, signal }) {
+      async *'services.drill-here'(request, { upload, signal, principal }) {
+        await parts.encryption.borrow(request.name, principal);
         yield await drills.runHere(request, upload, signal);
       },
       async *'services.fill-here'(input, { upload }) {

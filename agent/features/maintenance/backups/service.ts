@@ -221,7 +221,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...restoring.api,
       'backups.list': () => requireBackupKey(platform).then(() => registry.list()),
       'backups.apps': () => requireBackupKey(platform).then(apps),
-      'backups.state': ({ parts }) => listState(platform, parts),
+      'backups.state': ({ parts }, { principal }) => listState(platform, parts, principal),
       'backups.contents': async (request, context) =>
         (await import('./contents/contents-service.ts')).contentsOf(platform, request, context),
       'backups.watch': async (request, context) =>

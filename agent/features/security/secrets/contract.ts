@@ -92,7 +92,27 @@ export interface NewSecret {
   readonly replaces: readonly string[];
 }
 
+export interface DataKey {
+  readonly name: string;
+  /** 32 bytes, as base64url. */
+  readonly value: string;
+}
+
+/** The generated secrets that encrypt apps. Their users decide which nodes get them. */
+export interface DataKeys {
+  /** Stores a new key for those of these nodes that respond. This node holds it, even if it is not among them. */
+  create(app: string, nodes: readonly string[]): Promise<DataKey>;
+  /** Returns a key if this node is among its readers, or holds it. Needs no quorum. */
+  get(name: string): DataKey | undefined;
+  /** Keeps a key until the agent stops, or for good if this node is among its readers. */
+  hold(key: DataKey): void;
+  readers(name: string): readonly string[];
+  /** Adds an online node to the readers. Call it on a reader. */
+  share(name: string, node: string): Promise<void>;
+}
+
 export interface Secrets {
+  readonly dataKeys: DataKeys;
   /**
    * Decrypts a secret on this node, and records `dependant`, a stable label such as `service web`, as its user unless
    * `isUse` is false. It needs a quorum to rule out a revocation, unless `allowStale` is set.

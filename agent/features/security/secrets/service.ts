@@ -23,6 +23,7 @@ import { collectReaders } from './readers.ts';
 import { Shares } from './shares.ts';
 import { revocationText, secretTitle } from '#mesh/approvals/secret-titles.ts';
 import { secretInventory } from './inventory.ts';
+import { StoredDataKeys } from './data-keys.ts';
 
 const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/`;
 
@@ -113,6 +114,7 @@ export function start(platform: Platform): Service<'secrets'> {
 
   return {
     provides: {
+      dataKeys: new StoredDataKeys(platform, shares, () => nodeKey(platform.state)),
       sealForSelf: (label, text) =>
         seal(label, text, [{ aid: members.self().aid, key: publicKeyOf(nodeKey(platform.state)) }]),
       writesOf: (secret) => store.qualify({ writes: writesOf(secret) }).writes,

@@ -6,7 +6,7 @@ import { secretTitle } from '#mesh/approvals/secret-titles.ts';
 import type { KeyObject } from 'node:crypto';
 import type * as z from 'zod';
 import { rewrap } from '#agent/lib/secrets/envelope.ts';
-import { envelope, type Envelope, key } from '#agent/lib/secrets/schemas.ts';
+import { envelope, type Envelope, key, type Reader } from '#agent/lib/secrets/schemas.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -48,12 +48,18 @@ export class Shares {
   }
 
   async add(name: string, approved: Envelope, node: string, privateKey: KeyObject): Promise<void> {
+    const nodes = [this.#platform.members.find(node)];
+    for (const reader of await collectReaders(this.#platform, { nodes, areNamed: true, known: [] }))
+      await this.addReader(name, approved, reader, privateKey);
+  }
+
+  /** Like `add`, but the caller decides whether the reader may have the secret. */
+  async addReader(name: string, approved: Envelope, reader: Reader, privateKey: KeyObject): Promise<void> {
     const { members } = this.#platform;
-    const [reader] = await collectReaders(this.#platform, { nodes: [members.find(node)], areNamed: true, known: [] });
-    const shared = reader && rewrap(name, this.ownEnvelope(name, approved), privateKey, reader);
+    const shared = rewrap(name, this.ownEnvelope(name, approved), privateKey, reader);
     if (shared === undefined)
       throw new Fault(errors.secretNotReadable, `${members.self().name} cannot read ${secretTitle(name)}`);
-    await this.#shares.put(`${name}/${node}`, {
+    await this.#shares.put(`${name}/${reader.aid}`, {
       of: approved.ephemeralKey,
       ephemeralKey: shared.ephemeralKey,
       readers: shared.readers,

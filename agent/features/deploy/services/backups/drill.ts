@@ -107,7 +107,7 @@ export class Drills {
     );
     const assignment = { name: COPY, version: versionOf(spec), spec };
     const variables = variablesOn(platform.members.self(), spec);
-    const group = await prepareGroup(platform, withVariables({ ...assignment, variables }));
+    const group = await prepareGroup(platform, withVariables({ ...assignment, variables }), undefined, name);
     const workload = { ...workloadOf(assignment, secrets), group, volumes: { paths }, isOffline: true };
     await platform.workloads.services.start(workload);
     await this.#awaitHealth(workload, saved, signal);

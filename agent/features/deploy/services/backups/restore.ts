@@ -23,6 +23,8 @@ const UNPLACED_MS_MAX = 60_000;
 export async function planService(item: StateItem<SavedService>, restore: Restore): Promise<RestoreStep> {
   const { api, copy, read } = restore;
   const name = validate(serviceName, copy?.to ?? item.name);
+  if (item.value.spec.sealed !== undefined)
+    throw new Error('no node could decrypt its definition when this backup was made; restore a later backup');
   const blobs = (item.blobs ?? []).map(({ id }) => ({ id, ...parseBlobId(id) }));
   const { files = [], source: sources = [], host = [] } = Object.groupBy(blobs, ({ type }) => type);
   const others = (await api.call('services.definitions', {})).map((each) => each.spec);

@@ -126,8 +126,17 @@ export class Nodes {
       ...this.#eligibility({ ...node, conditions }, spec).obstacles,
       ...(this.#isSparedAsEdge(node, spec) && !isTiedThere() ? [NOT_FOR_EDGE] : []),
       ...containerObstacles(node, spec),
+      ...this.#keyObstacles(node, spec),
       ...this.#portConflicts(node.aid, name, spec),
     ];
+  }
+
+  /** A node that lacks an app's key gets it from an online node that has it, which is any voter. */
+  #keyObstacles(node: NodeView, { sealed }: ServiceSpec): readonly string[] {
+    if (sealed === undefined) return [];
+    const readers = this.#secrets.dataKeys.readers(sealed.key);
+    const canGetKey = readers.some((aid) => aid === node.aid || this.isOnline(aid));
+    return canGetKey ? [] : ["lacks the app's key, and no node that has it is online"];
   }
 
   /** Whether a node could keep a copy of the service's volumes, for which it needs no Podman, port or memory. */

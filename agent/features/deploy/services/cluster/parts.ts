@@ -13,6 +13,7 @@ import type { DiskStops } from '../records/disk-stops.ts';
 import type { FinishedJobs } from '../records/finished-jobs.ts';
 import type { EventEmitter } from 'node:events';
 import type { CatalogUpdates } from '../public/catalog-update.ts';
+import type { Encryption } from './encryption.ts';
 
 export interface Parts {
   readonly platform: Platform;
@@ -27,6 +28,7 @@ export interface Parts {
   readonly diskStops: DiskStops;
   readonly finishedJobs: FinishedJobs;
   readonly appKeys: AppKeys;
+  readonly encryption: Encryption;
   /** Set by the catalog feature, which runs wherever the mesh has a catalogue. */
   catalogUpdates?: CatalogUpdates;
   /** Emits when a replica or the preparation of a deployment has progressed, which the store does not show. */

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import type { NodeApp, Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { bundlesOf, imagesOf } from '../public/containers.ts';
+import { imagesOf } from '../public/containers.ts';
 import { isGlobal } from '../public/versions.ts';
 import { Records } from '../records/records.ts';
 import { matches, namesRemote } from './nodes.ts';
@@ -66,7 +66,7 @@ export async function appsFor(platform: Platform, node: NodeView): Promise<reado
       isOwn: isGlobal(spec) ? isMatch : namesRemote(node.aid, spec),
       secrets: Object.values(spec.secrets),
       digests: [
-        ...specs.flatMap((each) => [...imagesOf(each), ...bundlesOf(each)]),
+        ...specs.flatMap((each) => [...imagesOf(each), ...records.storedBundlesOf(name, each)]),
         ...records.deploymentsOf(name).sources.map(({ digest }) => digest),
       ],
     };

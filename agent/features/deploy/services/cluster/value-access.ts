@@ -77,7 +77,7 @@ export function hiddenInPlan(
  * references to them, which it can send back in a changed definition.
  */
 export function definitionFor(context: Context, name: string, by: Principal, spec: ServiceSpec): ServiceSpec {
-  if (by.role !== 'local') return specFor(by, spec);
+  if (by.role !== 'local' || spec.sealed !== undefined) return specFor(by, spec);
   const origin = unreadableOrigin(context, name, by, spec);
   return origin === undefined ? spec : withReferences(spec, origin);
 }

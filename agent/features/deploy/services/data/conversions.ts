@@ -11,6 +11,7 @@ import { CONTAINER_DATA } from '#agent/platform/workloads/containers.ts';
 import { type Conversion, conversionsOf, hasOwnVolume } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Assignment, Records } from '../records/records.ts';
+import { filesOf } from '../records/sealed-files.ts';
 import { HOST_PATHS } from './host-paths.ts';
 import { adoptFiles, listingOfFile } from './owner-files.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';
@@ -52,7 +53,7 @@ export async function moveIntoVolumes(
     const { subpath: path = '' } = mount;
     const copy = { path: copyPathOf(name, container, conversion.index), origin: bundlePath(conversion.bundle) };
     if (!(await editor.hasCopy(copy))) continue;
-    const listing = listingOfFile(path, await (await platform.use('images')).files(conversion.bundle));
+    const listing = listingOfFile(path, await filesOf(platform, records, name, conversion.bundle));
     const isAlone = hasOwnVolume(mount);
     if (mayReplace || (await editor.isEmpty(volume))) {
       if (isAlone) await adoptFiles(editor, volume, listing);

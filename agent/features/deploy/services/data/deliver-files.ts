@@ -8,6 +8,7 @@ import { adoptFiles, compareFiles, folderWith, mergeFiles, readManifest, recordS
 import type { Assignment, Records } from '../records/records.ts';
 import { loadSource, privatePart, publicSource, unsealHere } from '../records/stored-source.ts';
 import { VOLUME_EDITOR } from './volume-editor.ts';
+import { filesOf } from '../records/sealed-files.ts';
 
 export async function compareHere(
   platform: Platform,
@@ -42,7 +43,7 @@ export async function deliverFiles(
   for (const [volume, { files: digest, subpath = '' }] of singleFiles) {
     const path = paths[volume];
     if (digest === undefined || path === undefined || (await readManifest(editor, path))?.digest === digest) continue;
-    const bundle = await (await platform.use('images')).files(digest);
+    const bundle = await filesOf(platform, records, name, digest);
     const kept = await mergeFiles(editor, path, digest, folderWith(subpath, bundle), '.');
     if (kept.length > 0) warn(subpath, 'the app has also changed that file');
   }
@@ -59,7 +60,7 @@ export async function deliverFiles(
       warn(folder, 'this node cannot decrypt them; run `robonet app up` again');
       continue;
     }
-    const { source } = await publicSource(platform, stored);
+    const { source } = await publicSource(platform, name, stored);
     const tree = new SourceTree({
       ...source,
       files: { ...source.files, ...privatePart.parse(JSON.parse(text)).files },

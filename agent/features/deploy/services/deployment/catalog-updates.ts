@@ -19,9 +19,13 @@ export const CATALOG_FILE = 'compose.yaml';
 const files = new WeakMap<SourceReference, ReturnType<SourceTree['read']>>();
 
 /** Returns the app's Compose file if the app follows a catalogue, and otherwise undefined. */
-export async function followingFile({ platform, records }: Parts, name: string): Promise<string | undefined> {
+export async function followingFile(
+  { platform, records, encryption }: Parts,
+  name: string,
+): Promise<string | undefined> {
   const reference = records.sourceOf(name);
   if (reference === undefined) return undefined;
+  if (!files.has(reference)) await encryption.borrow(name);
   const file =
     files.get(reference) ?? new SourceTree((await loadSource(platform, reference.digest)).source).read(CATALOG_FILE);
   files.set(reference, file);
@@ -72,7 +76,7 @@ export function withCatalogImages(
   draft.steps.push(async () => {
     const stored = await loadSource(draft.parts.platform, reference.digest);
     const source = editSource(stored.source, { [CATALOG_FILE]: compose });
-    const digest = await saveSource(draft.acting, { ...stored, source });
+    const digest = await saveSource(draft.acting, { ...stored, source }, draft.parts.records.keyOf(draft.name));
     draft.source = { digest, fingerprint: hash('sha256', digest).slice(0, 12) };
   });
   return Object.fromEntries(

@@ -22,7 +22,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import type { ContainerMount, Containers } from '#agent/platform/workloads/container-spec.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { isConfirmedByOwner } from '../preparation/confirmations.ts';
+import { isConfirmedByOwner } from '../cluster/confirmed.ts';
 import { withAvailableName, withLoopbackPort, withoutBoundPage } from './published-name.ts';
 import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';

@@ -104,6 +104,7 @@ export async function witnessUpdate(
 ): Promise<null> {
   const { platform, records, permissions } = parts;
   await records.definitions.get(name);
+  await parts.encryption.require(name);
   const current = records.find(name).value.spec;
   const offered = withCatalog ? (await catalogUpdateOf(parts, name))?.images : undefined;
   const containers = Object.entries(current.containers ?? {}).map(

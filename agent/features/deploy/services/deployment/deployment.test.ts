@@ -62,6 +62,7 @@ const compose = (web?, files?) => ({
 });
 const viewOf = async (name) => (await client.call('services.list', { name }))[0];
 const filesOf = async (name) => (await client.call('services.source', { name, withPrivate: true })).source.files;
+const mountedFiles = async (name, digest) => (await a.platform('apps').use('services')).filesOf(name, digest);
 const reaches = ({ name, id }, ...phases) =>
   eventually(async () => {
     const state = await client.call('services.deployment', { name, id });
@@ -711,6 +712,8 @@ describe('a deployment', () => {
   });
 
   test('changes nothing if its agent ends before the commit, and is completed by the leader after it', async () => {
+    // The test before has restarted b, and a source needs two copies.
+    await eventually(() => push('localhost/back:1', 'back'));
     const before = await deploy('early', compose());
     await eventually(() => b.client.call('services.source', { name: 'early' }));
     const late = await b.client.call('services.deploy', { name: 'late', target: compose() });
@@ -825,7 +828,7 @@ test('a private file has its text in a mounted folder too, and after an edit mak
 
   await deploy('twice', { kind: 'edit', files: compose({ volumes: ['./keys.yaml:/etc/keys.yaml'] }).source.files });
   const [{ files: bundle }] = (await viewOf('twice')).spec.containers.web.mounts;
-  const [{ content }] = await (await a.platform('apps').use('images')).files(bundle);
+  const [{ content }] = await mountedFiles('twice', bundle);
   expect(atob(content)).toBe(files['keys.yaml']);
 });
 
@@ -834,27 +837,24 @@ test('.env stays private in a folder that is mounted read-only', async () => {
   await deploy('folder', target);
   const { mounts } = (await viewOf('folder')).spec.containers.web;
   expect(mounts).toMatchObject([{ type: 'files' }, { type: 'text', target: '/app/.env' }]);
-  const bundle = await (await a.platform('apps').use('images')).files(mounts[0].source);
+  const bundle = await mountedFiles('folder', mounts[0].source);
   expect(bundle.find(({ path }) => path === '.env').content).toBe('');
   expect((await filesOf('folder'))['.env']).toBe('WORD=folder-5512');
   for (const again of [target, { kind: 'edit' }])
     expect((await client.call('services.plan', { name: 'folder', target: again })).change).toBe('unchanged');
 });
 
-test('an app that was stored with its password is named, and its next deployment makes that private', async () => {
+test('the next deployment makes the password of a restored app private', async () => {
   const target = compose({ environment: { DB_PASSWORD: 'stored-quince1' } });
   const { spec } = await client.call('services.plan', { name: 'stored', target: compose() });
   spec.containers.web.environment = { DB_PASSWORD: 'stored-quince1' };
   // A restore of an older backup stores an app in this way.
   await deploy('stored', { kind: 'spec', spec, source: target.source });
-  const notices = async () =>
-    (await client.call('status', {})).problems.filter(({ code }) => code === 'SERVICE_PASSWORD_READABLE');
-  await eventually(async () => expect(await notices()).toMatchObject([{ service: 'stored' }]));
 
   const plan = await client.call('services.plan', { name: 'stored', target: { kind: 'edit' } });
   expect(JSON.stringify(plan)).not.toContain('quince1');
   await deploy('stored', { kind: 'edit' });
-  await eventually(async () => expect(await notices()).toEqual([]));
+  expect(JSON.stringify((await viewOf('stored')).spec)).not.toContain('quince1');
   const back = await client.call('services.plan', { name: 'stored', target: { kind: 'rollback' } });
   expect(JSON.stringify([back.lines, back.fields, back.effects])).not.toContain('quince1');
 });

@@ -1,10 +1,12 @@
 /** Lets a member change an app whose values it may not read. A change that could reveal them needs an approval. */
+import { isDeepStrictEqual } from 'node:util';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
 import { fileTouches, knownVersions, mayReadSource, mayReadValues, unreadableOrigin } from '../cluster/value-access.ts';
 import { bundlesOf } from '../public/containers.ts';
 import { refused } from '../public/errors.ts';
 import { HIDDEN, versionOfHidden } from '../public/hidden-values.ts';
+import { isSameButForScale } from '../public/sealed-spec.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { valuesOf, withValues } from '../public/values.ts';
 import { versionOf } from '../public/versions.ts';
@@ -14,8 +16,10 @@ import type { Draft } from './draft.ts';
 const check = ({ parts, by }: Draft, touches: readonly Touch[]): void => parts.platform.policy.check(by, touches);
 
 /** The fields that decide what receives an app's values. */
-const programOf = ({ containers, command, healthCommand, env, nodeEnv, schedules }: ServiceSpec): string =>
-  canonicalJson(JSON.parse(JSON.stringify({ containers, command, healthCommand, env, nodeEnv, schedules })));
+function programOf({ containers, command, healthCommand, env, nodeEnv, schedules, sealed }: ServiceSpec): string {
+  const program = { containers, command, healthCommand, env, nodeEnv, schedules, values: sealed?.values };
+  return canonicalJson(JSON.parse(JSON.stringify(program)));
+}
 
 /** Notes that the new definition gives values of these stored versions to another program. */
 function noteKept(draft: Draft, origins: readonly ServiceSpec[]): void {
@@ -23,15 +27,19 @@ function noteKept(draft: Draft, origins: readonly ServiceSpec[]): void {
   draft.unreadableOrigin ??= origins.find((origin) => !mayReadValues(parts, name, by, origin));
 }
 
-/**
- * Returns a caller's definition with the stored values in place of its references to them. Throws if it mounts files
- * of another app that the caller may not read.
- */
-export function withKeptValues(draft: Draft, given: ServiceSpec): ServiceSpec {
+/** Returns the definition without references, and the stored versions to which they referred. */
+function resolved(
+  draft: Draft,
+  given: ServiceSpec,
+  known: readonly ServiceSpec[],
+): { readonly spec: ServiceSpec; readonly origins: readonly ServiceSpec[] } {
   const { parts, name, by } = draft;
-  const known = knownVersions(parts, name);
   const unknown = (): Error =>
     refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');
+  if (given.sealed !== undefined) {
+    if (!known.some((each) => isSameButForScale(each, given))) throw parts.encryption.keyFault(name);
+    return { spec: given, origins: [] };
+  }
   const origins = new Set<ServiceSpec>();
   const spec = withValues(given, (value, place) => {
     const version = versionOfHidden(value);
@@ -42,7 +50,27 @@ export function withKeptValues(draft: Draft, given: ServiceSpec): ServiceSpec {
     origins.add(origin);
     return kept;
   });
-  if (JSON.stringify(spec).includes(`${HIDDEN}"`)) throw unknown();
+  const encrypted = origins.values().find(({ sealed }) => sealed !== undefined);
+  if (encrypted?.sealed === undefined) {
+    if (JSON.stringify(spec).includes(`${HIDDEN}"`)) throw unknown();
+    return { spec, origins: [...origins] };
+  }
+  // Without the key, this node can keep the values of a version only all together. A permit lets it borrow the key.
+  if (origins.size > 1 || !isDeepStrictEqual(valuesOf(spec), valuesOf(encrypted))) {
+    check(draft, [privateFilesOf(parts.platform, name, by)]);
+    throw parts.encryption.keyFault(name);
+  }
+  return { spec: { ...spec, sealed: encrypted.sealed }, origins: [encrypted] };
+}
+
+/**
+ * Returns a caller's definition with the stored values in place of its references to them. Throws if it mounts files
+ * of another app that the caller may not read.
+ */
+export function withKeptValues(draft: Draft, given: ServiceSpec): ServiceSpec {
+  const { parts, name, by } = draft;
+  const known = knownVersions(parts, name);
+  const { spec, origins } = resolved(draft, given, known);
   if (known.some((each) => programOf(each) === programOf(spec))) return spec;
   const otherFiles: string[] = [];
   for (const digest of bundlesOf(spec)) {
@@ -50,7 +78,7 @@ export function withKeptValues(draft: Draft, given: ServiceSpec): ServiceSpec {
     if (users.length === 0) otherFiles.push(digest);
     else if (!users.some((each) => mayReadValues(parts, name, by, each))) noteKept(draft, users);
   }
-  noteKept(draft, [...origins]);
+  noteKept(draft, origins);
   check(draft, fileTouches(parts, by, otherFiles));
   return spec;
 }

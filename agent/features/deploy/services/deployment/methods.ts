@@ -14,6 +14,7 @@ import type { Preparations } from './preparations.ts';
 import { checkFiles, makePlan } from './planner.ts';
 import { awaitDeployment, tagged } from './watch.ts';
 import { withPresentPins } from './images.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 
 type Method =
   | 'plan'
@@ -71,9 +72,13 @@ export function deploymentMethods(
     'services.source': async ({ name, version, withPrivate }, { principal }) => {
       const reference = records.sourceOf(name, version);
       if (reference === undefined) return null;
+      if (withPrivate || mayReadSource(parts, name, principal, version)) await parts.encryption.borrow(name, principal);
       if (withPrivate) return wholeSource(platform, name, reference.digest, principal);
-      const stored = await loadSource(platform, reference.digest);
-      return mayReadSource(parts, name, principal, version) ? publicSource(platform, stored) : outlineOf(stored);
+      if (mayReadSource(parts, name, principal, version))
+        return publicSource(platform, name, await loadSource(platform, reference.digest));
+      // Without the key, not even the names of the files are known.
+      const stored = await loadSource(platform, reference.digest).catch(ignoreFault);
+      return stored === undefined ? { source: { files: {} }, withheld: ['.'], variables: [] } : outlineOf(stored);
     },
   };
 }

@@ -29,6 +29,7 @@ import { sourceOf, wantedSpec } from './targets.ts';
 import { reachesBeyondItself } from '../public/versions.ts';
 import { despiteRestarts } from './restarting-nodes.ts';
 import { Readable } from 'node:stream';
+import { openedTarget, planEncryption } from './encryption-steps.ts';
 
 type Input = ParsedInputOf<Api['services.plan']>;
 
@@ -73,12 +74,13 @@ async function planRequest(
   const { records, nodes } = parts;
   const { target, canary, ...options } = asked;
   const { name } = options;
+  await parts.encryption.borrow(target.kind === 'rename' ? target.from : name, context.principal);
   const existing = await records.definitions.get(name);
   const revision = existing?.revision ?? 0;
   const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
   const movesIn = target.kind === 'compose' && target.moveIn !== undefined;
   if (existing?.value.movingIn !== undefined && !movesIn) throw unfinishedMove(name);
-  const targeted = await wantedSpec(draft, target);
+  const targeted = await wantedSpec(draft, await openedTarget(draft, target, undo !== undefined));
   const given = { ...targeted, ...(canary !== undefined && { canary }) };
   // Through JSON, so that the definition has no undefined fields, as when it is read from the store.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
@@ -102,6 +104,8 @@ async function planRequest(
 
   const { spec, applied } = preview;
   const { change, version } = applied;
+  // An app with only files has the same definition under a new key.
+  if (change !== 'unchanged' || parts.encryption.isKeyOutOfReach(name)) planEncryption(draft, target, spec);
   checkMoveIn(draft, spec, existing?.value);
   if (options.skipPlacement !== true) await requireHostPaths(draft, spec);
   const isManaged = parts.permissions.isManagedBy(name, by) && !reachesBeyondItself(name, spec);
@@ -168,6 +172,7 @@ export async function checkFiles(
   context: ApiContext,
 ): Promise<OutputOf<Api['services.check']>> {
   const { name, target } = await requestOf(input, context);
+  await parts.encryption.borrow(name, context.principal);
   const draft = emptyDraft(parts, name, context);
   return (await import('./compose.ts')).checkSource(draft, await sourceOf(draft, target));
 }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { DeployRequest, Effect, MoveIn, Target } from '../public/deployment.ts';
 import { hasValues } from '../public/values.ts';
 import { diffOf } from '../public/difference.ts';
-import { packSpec, sizeProblemOf } from '../public/stored-spec.ts';
+import { sizeProblemOf } from '../public/stored-spec.ts';
 import type { Author } from '#agent/platform/authority/author.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
@@ -38,6 +38,8 @@ import {
   type Definition,
   KEYS,
   describeRestore,
+  putDefinition,
+  putHistory,
 } from '../records/records.ts';
 import { isUnversioned, type Overrides, withSettingsOf } from '../records/overrides.ts';
 import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
@@ -80,12 +82,6 @@ interface Changed {
   readonly effects: readonly Effect[];
 }
 
-const putDefinition = (name: string, definition: Definition): Write<unknown> => ({
-  kind: 'put',
-  key: KEYS.definitions + name,
-  value: { ...definition, spec: packSpec(definition.spec), previous: packSpec(definition.previous) },
-});
-
 export const conflict = (name: string): Fault =>
   refused(`${name} was changed by another command`, advise`Check ${listing('service list')} and try again.`);
 
@@ -104,13 +100,14 @@ export class Registry {
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
     const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
-    const spec = completeContainers(
+    const completed = completeContainers(
       this.#parts,
       name,
       { ...given, on: [...new Set(on)].sort() },
       before,
       pendingSecret,
     );
+    const spec = await this.#parts.encryption.withVersion(name, completed, before);
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption =
@@ -211,16 +208,17 @@ export class Registry {
       attempt: isNewVersion || isRetry || restore !== undefined ? revision : existing?.value.attempt,
       restore,
     };
+    const key = records.keyOf(name);
     const recorded = action ?? (succession === undefined ? this.#actionOf(name, before, spec) : 'updated');
     const { checks, writes } = this.#record(name, existing, recorded, stored, author, request);
     checks.push(...(succession?.own.checks ?? []));
     writes.push(
       ...(succession?.own.writes ?? []),
       ...(delegated ?? []),
-      ...fallbacks.map((fallback) => putFallback(name, fallback)),
+      ...fallbacks.map((fallback) => putFallback(name, fallback, key)),
       ...(staysPlain ? [] : permissions.protect(name, spec, by)),
       this.#putDeployment(request, spec, by),
-      putDefinition(name, definition),
+      putDefinition(name, definition, key),
     );
     const change = before === undefined ? 'created' : 'updated';
     const applied: Applied = { change, diff, version, needsApproval, request: null };
@@ -276,7 +274,7 @@ export class Registry {
       ...records.deploymentsOf(name),
       last: { ...last, undo: { version, reason }, isComplete: false },
     };
-    writes.push(putDefinition(name, { spec, previous: failed, author, attempt }), {
+    writes.push(putDefinition(name, { spec, previous: failed, author, attempt }, records.keyOf(name)), {
       kind: 'put',
       key: KEYS.deployments + name,
       value,
@@ -481,14 +479,11 @@ export class Registry {
       ],
       writes: [
         ...permissions.withdraw(name, spec),
-        {
-          kind: 'put',
-          key: KEYS.histories + name,
-          value: withChange(earlier, added, records.placementOf(name).failed, records.all().length).map((change) => ({
-            ...change,
-            spec: packSpec(change.spec),
-          })),
-        },
+        putHistory(
+          name,
+          withChange(earlier, added, records.placementOf(name).failed, records.all().length),
+          records.keyOf(name),
+        ),
       ],
     };
   }

@@ -8,6 +8,7 @@ import type { Approved } from '../cluster/permissions.ts';
 import { rankNodes } from '../cluster/rank-nodes.ts';
 import { putPlacement, UNPLACED } from '../records/records.ts';
 import { hasVolumes } from '../data/volume-link.ts';
+import type { DataKey } from '#agent/features/security/secrets/contract.ts';
 
 /** Returns the state of a service that is kept in the history entry of its removal. */
 export function endingOf({ records, volumes }: Parts, name: string): Ending {
@@ -32,12 +33,16 @@ export function removedVersion(parts: Parts, name: string, next: ServiceSpec): S
 }
 
 /** Returns the write that makes a removed version the last healthy version of the new definition. */
-export function putFallback(name: string, { spec, author }: Approved): Write<unknown> {
+export function putFallback(name: string, { spec, author }: Approved, key: DataKey | undefined): Write<unknown> {
   const version = versionOf(spec);
-  return putPlacement(name, {
-    ...UNPLACED,
-    proven: [version],
-    versions: { [version]: spec },
-    authors: { [version]: author },
-  });
+  return putPlacement(
+    name,
+    {
+      ...UNPLACED,
+      proven: [version],
+      versions: { [version]: spec },
+      authors: { [version]: author },
+    },
+    key,
+  );
 }

@@ -124,12 +124,12 @@ function successionOf(
   // No earlier version is approved under the new name, so none can take the place of one that fails.
   const isHealthy = entry !== undefined && proven[0] === versionOf(entry.value.spec);
   const outcomes = isHealthy ? { proven: carried(proven), failed: carried(failed) } : {};
-  const earlierKeys = [KEYS.definitions, KEYS.placements, KEYS.histories, KEYS.deployments];
+  const earlierKeys = [KEYS.definitions, KEYS.placements, KEYS.histories, KEYS.deployments, KEYS.sealings];
   const writes: Write<unknown>[] = [
     ...earlierKeys.map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + from })),
     ...permissions.withdraw(from, null),
     // The app starts where it ran, so that it keeps its address.
-    putPlacement(name, { ...UNPLACED, ...outcomes, lastNodes, ...(stoppedOn && { stoppedOn }) }),
+    putPlacement(name, { ...UNPLACED, ...outcomes, lastNodes, ...(stoppedOn && { stoppedOn }) }, records.keyOf(name)),
   ];
   if (permissions.isProtected(from)) writes.push({ kind: 'put', key: PROTECTED_KEYS + name, value: true });
   return {

@@ -72,19 +72,22 @@ export async function planSource(
   const fingerprint = hasPrivatePart ? await slowHash(privateText, salt) : salt.slice(0, 12);
 
   draft.source = parts.records.deploymentsOf(name).sources.find((each) => each.fingerprint === fingerprint);
-  if (draft.source === undefined)
+  // The stored source may be encrypted with a key that is lost.
+  if (draft.source === undefined || parts.encryption.lacksKey(name))
     draft.steps.push(async () => {
+      // Only a deployment that keeps the version gets here without a key. The present source stays.
+      if (parts.encryption.lacksKey(name)) return;
       const stored: StoredSource = {
         ...plain,
         sealed: keys.length === 0 ? null : seal(sealLabel(name), privateText, keys),
       };
-      draft.source = { digest: await saveSource(acting, stored), fingerprint };
+      draft.source = { digest: await saveSource(acting, stored, parts.records.keyOf(name)), fingerprint };
     });
   return { bundles: bundles.map(([, digest]) => digest), isSealed: keys.length > 0 };
 }
 
 async function planBundles(
-  { acting, steps }: Draft,
+  { acting, steps, parts, name }: Draft,
   { app, tree }: Translation,
 ): Promise<[path: string, digest: string][]> {
   const bundles: [string, string][] = [];
@@ -92,9 +95,7 @@ async function planBundles(
     const files = tree.publicBundle(path);
     const { digest } = await acting.api.call('images.put-files', { files, dryRun: true });
     bundles.push([tree.relative(path), digest]);
-    steps.push(async ({ signal }) => {
-      await acting.api.call('images.put-files', { files }, { signal });
-    });
+    steps.push(() => parts.encryption.storeFiles(acting, name, digest, files));
   }
   return bundles;
 }

@@ -4,7 +4,7 @@
  */
 import { appLog, startApp, appHistory } from '../public/remedies.ts';
 import { editSource } from '../public/compose/edit-source.ts';
-import { bundlesOf, imagesOf } from '../public/containers.ts';
+import { imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
 import { errors, refused } from '../public/errors.ts';
 import type { AppSource } from '../public/source.ts';
@@ -153,7 +153,7 @@ async function retypedSource(draft: Draft, stored: StoredSource, edit: Target & 
   if (stored.variables.some((variable) => edit.variables?.[variable] == null))
     throw refused(loss, `Enter all of its variables again: ${stored.variables.join(', ')}.`);
   effects.push({ kind: 'source', level: 'confirm', subject: name, text: `Its .env gets only these values: ${loss}.` });
-  return editSource((await publicSource(parts.platform, stored)).source, edit.files, edit.variables);
+  return editSource((await publicSource(parts.platform, name, stored)).source, edit.files, edit.variables);
 }
 
 async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boolean): Promise<ServiceSpec> {
@@ -272,7 +272,9 @@ async function earlierSpec(draft: Draft, version: string | undefined): Promise<S
     throw refused(`${name} has no ${version === undefined ? 'earlier healthy version' : `version ${version}`}`, next);
   // Images are kept only for the last healthy version.
   if (version !== undefined && earlier.containers !== undefined) {
-    const missing = await acting.api.call('images.missing', { digests: [...imagesOf(earlier), ...bundlesOf(earlier)] });
+    const missing = await acting.api.call('images.missing', {
+      digests: [...imagesOf(earlier), ...records.storedBundlesOf(name, earlier)],
+    });
     if (missing.length > 0) throw refused(`the mesh no longer has the images or files of version ${version}`, next);
   }
   draft.source = records.sourceOf(name, versionOf(earlier)) ?? null;

@@ -163,7 +163,7 @@ test('an app does not survive until every standby has its images', async () => {
   const spec = { replicas: 1, containers: { db: { pin: { digest: 'sha256:1' } } } };
   const preloader = new Preloader({
     platform: { members: { self: () => ({ capabilities: { skills: ['containers'] } }) }, use: () => ({ preload }) },
-    records: { all: () => [{ key: 'db', value: { spec } }] },
+    records: { all: () => [{ key: 'db', value: { spec } }], storedBundlesOf: () => [] },
     nodes: { obstacles: () => [] },
   });
   const cluster = { hosts: hostsOf('abc'), apps: [stateful('db', 'a')] };
@@ -210,6 +210,7 @@ function spreadParts({ isProtected = false, folders = [] }) {
     permissions: { touchOf: (_name, action) => action },
     records: {
       find: () => ({ value: { spec: {} } }),
+      keyOf: () => undefined,
       definitions: new Map(),
       placements: new Map([['x', { value: { replicas: [{ node: 'a' }] } }]]),
     },

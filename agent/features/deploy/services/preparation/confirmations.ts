@@ -8,7 +8,6 @@ import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { hasSystemd } from '#agent/service/service.ts';
 import { inTerminal } from '#core/errors/advice.ts';
@@ -19,14 +18,12 @@ import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { appsFor, recordFirstLabels } from '../cluster/remote-apps.ts';
+import { CONFIRMATION_KEYS, isConfirmedByOwner } from '../cluster/confirmed.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { installPackages } from './package-installation.ts';
 import type { Preparation } from './preparation.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-
-/** The key prefix of confirmations, followed by a node's identity or an invitation's id. */
-export const CONFIRMATION_KEYS = 'approved/confirmed/';
 
 export const confirmation = z.object({
   /** The secrets whose readers a person has chosen, with the time at which each was set. A later value is not shared. */
@@ -35,19 +32,6 @@ export const confirmation = z.object({
 type Confirmation = z.infer<typeof confirmation>;
 
 const CHECK_MS = 10 * SECOND;
-
-/**
- * Whether the owner has confirmed the node, so that it also keeps the private values of apps that are tied to other
- * nodes. Confirmation through the colonize role does not count.
- */
-export function isConfirmedByOwner({ store, node }: Platform, { aid, access }: NodeView): boolean {
-  const keys = [aid, node.credentials.invitationOf(aid) ?? aid];
-  return (
-    access?.suspended == null &&
-    !isRemote({ access }) &&
-    keys.some((key) => store.local.get(CONFIRMATION_KEYS + key) !== undefined)
-  );
-}
 
 export class Confirmations {
   readonly #parts: Parts;

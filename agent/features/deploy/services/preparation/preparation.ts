@@ -137,7 +137,7 @@ export class Preparation {
    * without its source, so a failure does not stop the operation.
    */
   async #shareSources(shared: readonly string[]): Promise<readonly string[]> {
-    const { platform, records, nodes } = this.#parts;
+    const { records, nodes } = this.#parts;
     const failures: string[] = [];
     for (const { key: name, value } of records.all()) {
       const secret = value.spec.secrets[PRIVATE_VALUES] ?? '';
@@ -145,11 +145,20 @@ export class Preparation {
       const readers = this.#secrets
         .readers(secret)
         .filter((aid) => nodes.find(aid) !== undefined && !isRemote(nodes.find(aid)));
-      await shareSources(platform, records, name, readers).catch((error: unknown) =>
+      await this.#shareSource(name, readers).catch((error: unknown) =>
         failures.push(`not the source of ${name}: ${messageOf(error)}`),
       );
     }
     return failures;
+  }
+
+  async #shareSource(name: string, readers: readonly string[]): Promise<void> {
+    const { platform, records, nodes } = this.#parts;
+    const { dataKeys } = this.#secrets;
+    for (const key of records.sealingOf(name).keys)
+      for (const aid of readers)
+        if (nodes.isOnline(aid) && !dataKeys.readers(key).includes(aid)) await dataKeys.share(key, aid);
+    await shareSources(platform, records, name, readers);
   }
 
   problems(): readonly Problem[] {

@@ -89,6 +89,7 @@ function compare(before: readonly Fact[], after: readonly Fact[]): FieldDiff[] {
 
 function serviceFacts({
   containers: _containers,
+  sealed: _sealed,
   env = {},
   publish,
   schedules = {},

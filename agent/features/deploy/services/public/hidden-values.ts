@@ -13,7 +13,7 @@ export const HIDDEN = '(hidden)';
  * resolves it. A reference ends with `HIDDEN`, so an agent that cannot resolve it refuses the definition.
  */
 export function withReferences(spec: ServiceSpec, origin = spec): ServiceSpec {
-  return withValues(spec, () => `${versionOf(origin).slice(0, 8)}:${HIDDEN}`);
+  return withValues({ ...spec, sealed: undefined }, () => `${versionOf(origin).slice(0, 8)}:${HIDDEN}`);
 }
 
 /** Returns the start of the version that a reference names. Undefined for any other value. */
@@ -24,6 +24,7 @@ export const versionOfHidden = (value: string): string | undefined => /^([\da-f]
  * recognised. Whoever may deploy gets the exact definition, because they may change it and send it back.
  */
 export function specFor({ role, deviceMethods = [], isOwnRead }: Principal, spec: ServiceSpec): ServiceSpec {
+  if (spec.sealed !== undefined) return withReferences(spec);
   if (isOwnRead === true) return spec;
   if (role === 'admin' || role === 'local' || deviceMethods.includes('services.deploy')) return spec;
   return { ...spec, ...withHiddenValues(spec, 'all') };

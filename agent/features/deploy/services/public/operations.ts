@@ -31,7 +31,13 @@ export const appChangeOf = ({ name, revision, version, spec }: DeploymentPlan): 
 });
 
 /** The methods that a change of an app calls to plan and deploy it, on this node and on others. */
-const PLANNING_METHODS = ['services.plan', 'services.deploy', 'services.private-source', 'services.compare-files'];
+const PLANNING_METHODS = [
+  'services.plan',
+  'services.deploy',
+  'services.private-source',
+  'services.compare-files',
+  'services.lend-keys',
+];
 
 export const plansOrDeploys = (name: string, { method, input }: Call): boolean =>
   method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name);

@@ -60,7 +60,10 @@ export function accompaniesDefinition(write: Write<unknown>, request: RequestedW
   // The version from before `app down` returns if the restored version fails.
   const fallback = placement.safeParse(written(`services/trusted/placements/${name}`)).data?.versions[version];
   const wasApproved = request.stored(`services/approved/${name}/${version}`) !== undefined;
-  const approved = fallback !== undefined && wasApproved && !withdraws(spec, fallback) ? fallback : spec;
+  const approved =
+    fallback !== undefined && fallback.sealed === undefined && wasApproved && !withdraws(spec, fallback)
+      ? fallback
+      : spec;
   const replicas = scope.safeParse(written(`services/approved/_scopes/${name}/${version}`)).data?.replicas;
   return versionOf(approved) === version && replicas !== undefined && replicas <= Math.max(spec.replicas, 1);
 }

@@ -106,6 +106,10 @@ export const serviceSpec = z.strictObject({
   stopped: z.array(containerName).readonly().optional().describe('the containers that the owner has stopped'),
   schedules: z.record(scheduleName, scheduleSpec).optional().describe('commands that its node runs in a container'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
+  sealed: z
+    .strictObject({ key: z.string().max(128), version: z.string().max(32), values: z.base64() })
+    .optional()
+    .describe('set by the agent, on a node that lacks the key of the values'),
 });
 /** Rises with each value that an agent of the previous release cannot read; see `cluster/spec-format.ts`. */
 export const SPEC_FORMAT = 8;

@@ -70,7 +70,7 @@ export const hasValues = (spec: ServiceSpec): boolean =>
 
 export function haveSameValues(a: ServiceSpec, b: ServiceSpec): boolean {
   const contentOf = (spec: ServiceSpec): string =>
-    canonicalJson([Object.fromEntries(valuesOf(spec)), bundlesOf(spec).toSorted()]);
+    canonicalJson([Object.fromEntries(valuesOf(spec)), spec.sealed?.values ?? '', bundlesOf(spec).toSorted()]);
   return contentOf(a) === contentOf(b);
 }
 

@@ -103,6 +103,8 @@ const versions = new WeakMap<ServiceSpec, string>();
  * the rollout policy, so changing those restarts nothing.
  */
 export function versionOf(spec: ServiceSpec): string {
+  // Only a node with the key can check this claim, and only such a node runs the definition.
+  if (spec.sealed !== undefined) return spec.sealed.version;
   const version =
     versions.get(spec) ?? hash('sha256', canonicalJson({ ...spec, ...policyOf({}), ...UNVERSIONED })).slice(0, 32);
   versions.set(spec, version);

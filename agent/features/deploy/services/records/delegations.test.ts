@@ -61,7 +61,8 @@ function setUp(witnesses = [], followsCatalog = false) {
   write(permissions.delegations.assign('shop', { node: 'a', witnesses, pushed: [], followsCatalog, isActive: true }));
   const mayRun = (spec) => permissions.refusal('shop', spec, undefined, 1) === null;
   const claim = (node, spec) => write(permissions.delegations.record(node, 'shop', spec, specOf('1'), [specOf('2')]));
-  return { platform, records, placement, permissions, definition, write, mayRun, claim };
+  const encryption = { require: vi.fn() };
+  return { platform, records, encryption, placement, permissions, definition, write, mayRun, claim };
 }
 
 test('one approval covers a series of updates by the delegate', () => {

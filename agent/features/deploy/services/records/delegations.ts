@@ -89,6 +89,7 @@ export class Delegations {
       const approved = recordOf(value.node);
       const isConfirmed = value.witnesses.length === 0 || value.witnesses.some((node) => recordOf(node) !== undefined);
       if (approved === undefined || !isConfirmed) continue;
+      if (spec.sealed !== undefined) return { ...spec, sealed: { ...spec.sealed, version: this.#lastApproved(name) } };
       const containers = Object.entries(spec.containers ?? {}).map(([key, each]): [string, typeof each] => {
         const recorded = approved[key];
         if (recorded === undefined) return [key, { ...each, pin: undefined }];
@@ -121,6 +122,16 @@ export class Delegations {
       ...unused.map(({ key }) => ({ kind: 'delete', key }) as const),
       { kind: 'put', key: prefix + versionOf(spec), value },
     ];
+  }
+
+  /**
+   * Returns the version that was approved last. A node without the app's key cannot compute the version from which an
+   * update derives, and assumes this one. The node that runs the update checks it.
+   */
+  #lastApproved(name: string): string {
+    const prefix = `approved/${name}/`;
+    const [last] = this.#store.local.list(prefix).entries.toSorted((a, b) => b.revision - a.revision);
+    return last?.key.slice(prefix.length) ?? '';
   }
 
   #all(name: string): readonly Entry<Delegation>[] {

@@ -19,6 +19,10 @@ import { type RolloutStatus, rolloutStatus } from './rollout-status.ts';
 import { home } from '../placement/home.ts';
 import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
+import type { DataKey, DataKeys } from '#agent/features/security/secrets/contract.ts';
+import { isKeyOf, openSpec, sealSpec } from '../public/sealed-spec.ts';
+import { bundlesOf } from '../public/containers.ts';
+import { mapRecord } from '../public/values.ts';
 
 export const KEYS = {
   diskStops: 'trusted/disk-stops/',
@@ -28,6 +32,7 @@ export const KEYS = {
   placements: 'trusted/placements/',
   histories: 'trusted/histories/',
   deployments: 'trusted/deployments/',
+  sealings: 'trusted/sealings/',
 } as const;
 
 /**
@@ -133,8 +138,21 @@ export const UNPLACED: Placement = {
   dismissed: [],
 };
 
-export function putPlacement(name: string, value: Placement): Write<unknown> {
-  const packed = Object.entries(value.versions).map(([version, spec]) => [version, packSpec(spec)] as const);
+export function putDefinition(name: string, value: Definition, key: DataKey | undefined): Write<unknown> {
+  const packed = { ...value, spec: packSealed(value.spec, key), previous: packSealed(value.previous, key) };
+  return { kind: 'put', key: KEYS.definitions + name, value: packed };
+}
+
+export function putHistory(name: string, changes: readonly Change[], key: DataKey | undefined): Write<unknown> {
+  const value = changes.map((each) => ({ ...each, spec: packSealed(each.spec, key) }));
+  return { kind: 'put', key: KEYS.histories + name, value };
+}
+
+const packSealed = (spec: ServiceSpec | null, key: DataKey | undefined): unknown =>
+  packSpec(spec && sealSpec(spec, key));
+
+export function putPlacement(name: string, value: Placement, key: DataKey | undefined): Write<unknown> {
+  const packed = Object.entries(value.versions).map(([version, spec]) => [version, packSealed(spec, key)] as const);
   return { kind: 'put', key: KEYS.placements + name, value: { ...value, versions: Object.fromEntries(packed) } };
 }
 
@@ -200,6 +218,44 @@ export const deployments = z.object({
 });
 export type Deployments = z.infer<typeof deployments>;
 
+/** How an app is encrypted. Like the history, this record outlives the definition. */
+const sealing = z.object({
+  /** The names of its data keys, the latest first. It gets a further one only if the deploying node can get none. */
+  keys: names,
+  /** The digest of each encrypted bundle, by the digest under which definitions and sources name its files. */
+  files: z.record(z.string(), digestSchema),
+});
+export type Sealing = z.infer<typeof sealing>;
+
+interface Views {
+  readonly definitions: FeatureStore<Definition>;
+  readonly placements: FeatureStore<Placement>;
+  readonly histories: FeatureStore<readonly Change[]>;
+}
+
+/** Returns the records with definitions, which are decrypted where this node has the key. */
+function viewsOf(store: FeatureStore, keys: Pick<DataKeys, 'get'>): Views {
+  const open = (spec: ServiceSpec, name: string): ServiceSpec => openSpec(name, spec, keys);
+  return {
+    definitions: store
+      .at(KEYS.definitions, definition)
+      .readWith((value, name) => ({
+        ...value,
+        spec: open(value.spec, name),
+        previous: value.previous && open(value.previous, name),
+      }))
+      .cached(),
+    placements: store
+      .at(KEYS.placements, placement)
+      .readWith((value, name) => ({ ...value, versions: mapRecord(value.versions, (spec) => open(spec, name)) }))
+      .cached(),
+    histories: store
+      .at<readonly Change[]>(KEYS.histories, z.array(change).readonly())
+      .readWith((changes, name) => changes.map((each) => ({ ...each, spec: each.spec && open(each.spec, name) })))
+      .cached(),
+  };
+}
+
 export const assignment = z.object({
   name: serviceName,
   version: z.string(),
@@ -211,19 +267,73 @@ export const assignment = z.object({
 export type Assignment = z.infer<typeof assignment>;
 
 export class Records {
-  readonly definitions: FeatureStore<Definition>;
-  readonly placements: FeatureStore<Placement>;
-  readonly histories: FeatureStore<readonly Change[]>;
   readonly deployments: FeatureStore<Deployments>;
+  readonly sealings: FeatureStore<Sealing>;
   /** The service folders with data on each node, under the key `NODE/folders`. */
   readonly folders: FeatureStore<readonly DataFolder[]>;
+  readonly #store: FeatureStore;
+  readonly #keys: DataKeys | undefined;
+  #views: Views;
+  /** The keys for which a cached definition has stayed encrypted. */
+  readonly #lacking = new Set<string>();
 
-  constructor(store: FeatureStore) {
-    this.definitions = store.at(KEYS.definitions, definition).cached();
-    this.placements = store.at(KEYS.placements, placement).cached();
-    this.histories = store.at(KEYS.histories, z.array(change).readonly()).cached();
+  /** Without `keys`, the values of encrypted definitions are not readable. */
+  constructor(store: FeatureStore, keys?: DataKeys) {
+    this.#store = store;
+    this.#keys = keys;
+    this.#views = this.#newViews();
+    this.sealings = store.at(KEYS.sealings, sealing).cached();
     this.deployments = store.at(KEYS.deployments, deployments).cached();
     this.folders = store.at('nodes/', z.array(dataFolder).readonly()).cached();
+  }
+
+  get definitions(): FeatureStore<Definition> {
+    return this.#views.definitions;
+  }
+
+  get placements(): FeatureStore<Placement> {
+    return this.#views.placements;
+  }
+
+  get histories(): FeatureStore<readonly Change[]> {
+    return this.#views.histories;
+  }
+
+  /** Reads the definitions anew if this node has got a key that it lacked. Returns whether it has. */
+  noticeKeys(): boolean {
+    if (!this.#lacking.values().some((name) => this.#keys?.get(name) !== undefined)) return false;
+    this.#lacking.clear();
+    this.#views = this.#newViews();
+    return true;
+  }
+
+  #newViews(): Views {
+    return viewsOf(this.#store, {
+      get: (name) => {
+        const key = this.#keys?.get(name);
+        if (key === undefined) this.#lacking.add(name);
+        return key;
+      },
+    });
+  }
+
+  sealingOf(name: string): Sealing {
+    const { keys = [], files = {} } = this.sealings.local.get(name)?.value ?? {};
+    return { keys: keys.filter((key) => isKeyOf(name, key)), files };
+  }
+
+  /** Returns the latest key of an app that this node has. */
+  keyOf(name: string): DataKey | undefined {
+    return this.sealingOf(name).keys.flatMap((each) => this.#keys?.get(each) ?? [])[0];
+  }
+
+  storedDigestOf(name: string, digest: string): string {
+    return this.sealingOf(name).files[digest] ?? digest;
+  }
+
+  /** Returns the digests under which the files of a definition are stored. */
+  storedBundlesOf(name: string, spec: ServiceSpec): readonly string[] {
+    return bundlesOf(spec).map((digest) => this.storedDigestOf(name, digest));
   }
 
   /** The revision of this node's copy of the whole store. */

@@ -1,4 +1,4 @@
-/** Reads the source that the mesh keeps for a version. Only Compose files and read-only mounts are in plain text. */
+/** Reads the source that the mesh keeps for a version. Its private part has an encryption of its own. */
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
@@ -13,8 +13,10 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import type { Fault } from '#core/errors/fault.ts';
-import type { Records } from './records.ts';
+import { Records } from './records.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
+import type { DataKey } from '#agent/features/security/secrets/contract.ts';
+import { filesOf, loadFiles, saveFiles } from './sealed-files.ts';
 
 const storedSource = sourceView.extend({
   source: z.object(appSource.shape),
@@ -36,7 +38,7 @@ export const privatePart = appSource.pick({ files: true, variables: true });
 export const sealLabel = (name: string): string => `source of ${name}`;
 
 export async function loadSource(platform: Platform, digest: string): Promise<StoredSource> {
-  const [file] = await (await platform.use('images')).files(digest);
+  const [file] = await loadFiles(platform, digest);
   return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
 }
 
@@ -45,9 +47,9 @@ export const isLost = ({ members }: Platform, { sealed }: StoredSource): boolean
   sealed?.readers.every(({ aid }) => members.get(aid) === undefined) === true;
 
 /** Stores a source in the mesh, and returns its digest. */
-export async function saveSource({ api }: Platform, stored: StoredSource): Promise<string> {
+export async function saveSource(platform: Platform, stored: StoredSource, key: DataKey | undefined): Promise<string> {
   const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
-  return (await api.call('images.put-files', { files })).digest;
+  return saveFiles(platform, files, key);
 }
 
 /** Encrypts the app's sources anew for the nodes that can read its private values. */
@@ -63,7 +65,10 @@ export async function shareSources(
     const stored = await loadSource(platform, digest);
     const text = await unsealHere(platform, name, stored);
     if (text !== undefined)
-      replaced.set(digest, await saveSource(platform, { ...stored, sealed: seal(sealLabel(name), text, keys) }));
+      replaced.set(
+        digest,
+        await saveSource(platform, { ...stored, sealed: seal(sealLabel(name), text, keys) }, records.keyOf(name)),
+      );
   }
   for (;;) {
     const entry = await records.deployments.get(name);
@@ -115,12 +120,13 @@ export function outlineOf({ source, withheld, variables, bundles }: StoredSource
 /** Returns the public part of a source, including the files of its read-only mounts. */
 export async function publicSource(
   platform: Platform,
+  name: string,
   { source, withheld, variables, bundles }: StoredSource,
 ): Promise<SourceView> {
-  const images = await platform.use('images');
+  const records = new Records(platform.store);
   const files = { ...source.files };
   for (const [root, bundle] of Object.entries(bundles))
-    for (const { path, ...file } of await images.files(bundle)) files[join(root, path)] = file;
+    for (const { path, ...file } of await filesOf(platform, records, name, bundle)) files[join(root, path)] = file;
   return { source: { ...source, files }, withheld, variables };
 }
 
@@ -131,7 +137,7 @@ export async function wholeSource(
   by: Principal,
 ): Promise<SourceView> {
   const stored = await loadSource(platform, digest);
-  const view = await publicSource(platform, stored);
+  const view = await publicSource(platform, name, stored);
   const { sealed, withheld } = stored;
   if (sealed === null && withheld.length === 0) return view;
   platform.policy.check(by, [privateFilesOf(platform, name, by)]);

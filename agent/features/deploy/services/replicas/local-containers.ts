@@ -13,14 +13,16 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
 import type { ImageUse } from '#agent/features/deploy/images/contract.ts';
 import type { Parts } from '../cluster/parts.ts';
-import type { Assignment } from '../records/records.ts';
+import { type Assignment, Records } from '../records/records.ts';
+import { filesOf } from '../records/sealed-files.ts';
 import { HOST_PATHS } from '../data/host-paths.ts';
 
-/** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
+/** Loads the images. Throws if the containers cannot start, so that the running version stays up. `app` has the files. */
 export async function prepareGroup(
   platform: Platform,
   { name, spec }: Assignment,
   onProgress?: (text: string) => void,
+  app = name,
 ): Promise<ContainerGroup> {
   const images = await platform.use('images');
   const loaded = await images.load(imagesOf(spec), onProgress);
@@ -29,8 +31,9 @@ export async function prepareGroup(
     if (image === undefined) throw new Error(`the image of container ${key} has no digest`);
     return [key, { spec: each, image }] as const;
   });
+  const records = new Records(platform.store);
   const bundles = await Promise.all(
-    bundlesOf(spec).map(async (digest) => [digest, await images.files(digest)] as const),
+    bundlesOf(spec).map(async (digest) => [digest, await filesOf(platform, records, app, digest)] as const),
   );
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
   const [taken] = await platform.workloads.containers.takenPorts(name, group);
@@ -58,7 +61,7 @@ export async function imagesInUse({ records, permissions }: Parts): Promise<Imag
       .filter((spec) => spec != null)
       .flatMap((spec) => {
         const containers = permissions.isProtected(name) ? Object.values(spec.containers ?? {}) : [];
-        return [...imagesOf(spec), ...bundlesOf(spec)].map((digest) => {
+        return [...imagesOf(spec), ...records.storedBundlesOf(name, spec)].map((digest) => {
           const protectedNames = containers.filter(({ pin }) => pin?.digest === digest).map(({ image }) => image);
           return { digest, user, ...(protectedNames.length > 0 && { protectedNames }) };
         });

@@ -140,7 +140,9 @@ export class LocalReplicas {
     const assignments = new Map(
       assigned.map((each) => [each.name, { ...each, variables: variablesOn(self, each.spec) }]),
     );
-    const undecided = isMember ? this.#parts.appKeys.undecided() : new Set();
+    // A replica waits for the key of its next version, and keeps running meanwhile.
+    const encrypted = assigned.flatMap(({ name, spec }) => (this.#parts.encryption.awaitsKey(name, spec) ? name : []));
+    const undecided = new Set([...(isMember ? this.#parts.appKeys.undecided() : []), ...encrypted]);
     if (this.#isReady) for (const each of assignments.values()) if (!undecided.has(each.name)) this.#add(each);
     for (const [name, replica] of this.#replicas)
       if (!undecided.has(name)) this.#assign(replica, assignments.get(name));
@@ -411,6 +413,7 @@ export class LocalReplicas {
    */
   #admit({ name, version, spec, author }: Assignment): void {
     const { platform, records, permissions } = this.#parts;
+    if (spec.sealed !== undefined) throw new Error("this node cannot decrypt the app's definition");
     const refusal = platform.workloads.refusal();
     if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
     const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;

@@ -8,6 +8,7 @@ import { hasSupplied, knownVersions } from '../cluster/value-access.ts';
 import { bundlesOf, PRIVATE_VALUES } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { maskOf, partsOf, partsOfValues } from '../public/values.ts';
+import { filesOf } from '../records/sealed-files.ts';
 
 /** The largest file whose lines are masked. */
 const FILE_BYTES_MAX = 64 * 1024;
@@ -42,7 +43,7 @@ export async function maskLog<Line extends { readonly text: string }>(
   const maskValues = maskOf([
     ...unreadable.flatMap((spec) => partsOfValues(spec, redactor)),
     ...(await privatePartsOf(parts, name, unreadable)),
-    ...(await filePartsOf(parts, unreadable)),
+    ...(await filePartsOf(parts, name, unreadable)),
   ]);
   // Secrets come first, because a secret with a masked part would no longer match.
   return lines.map((line) => ({ ...line, text: maskValues(redactor.mask(line.text)) }));
@@ -62,17 +63,21 @@ async function privatePartsOf({ platform }: Parts, name: string, versions: reado
 /** Caches the parts of the files of an app's definition, because following a log asks for them every second. */
 const fileParts = new WeakMap<ServiceSpec, readonly string[]>();
 
-async function filePartsOf({ platform }: Parts, versions: readonly ServiceSpec[]): Promise<readonly string[]> {
+async function filePartsOf(
+  { platform, records }: Parts,
+  name: string,
+  versions: readonly ServiceSpec[],
+): Promise<readonly string[]> {
   const [latest] = versions;
   const sets = new Map(versions.map(bundlesOf).map((each) => [each.join(), each]));
   const digests = new Set([...sets.values()].slice(0, VERSIONS_MAX).flat());
   if (latest === undefined || digests.size === 0) return [];
   const cached = fileParts.get(latest);
   if (cached !== undefined) return cached;
-  const images = await platform.use('images');
+  const read = (digest: string): ReturnType<typeof filesOf> => filesOf(platform, records, name, digest);
   // The mesh deletes the files of old versions. Without those of the latest, the log is refused.
   const bundles = await Array.fromAsync(digests, (digest) =>
-    bundlesOf(latest).includes(digest) ? images.files(digest) : images.files(digest).catch(ignoreFault),
+    bundlesOf(latest).includes(digest) ? read(digest) : read(digest).catch(ignoreFault),
   );
   const smallestFirst = bundles
     .flatMap((files) => files ?? [])

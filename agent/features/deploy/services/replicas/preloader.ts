@@ -1,7 +1,7 @@
 /** Loads the images and files of the services that could move to this node, so that a failover does not wait for them. */
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { bundlesOf, imagesOf } from '../public/containers.ts';
+import { imagesOf } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
@@ -19,7 +19,11 @@ export class Preloader {
   /** The services whose images or files are still loading or cannot be loaded, as on a full disk. */
   get lacking(): string[] {
     return [...this.#wanted].flatMap(([name, spec]) =>
-      [...imagesOf(spec), ...bundlesOf(spec)].every((digest) => this.#loaded.has(digest)) ? [] : name,
+      [...imagesOf(spec), ...this.#parts.records.storedBundlesOf(name, spec)].every((digest) =>
+        this.#loaded.has(digest),
+      )
+        ? []
+        : name,
     );
   }
 
@@ -52,7 +56,8 @@ export class Preloader {
       }
     };
     for (const digest of new Set(specs.flatMap(imagesOf))) await track(digest, images.preload(digest));
-    for (const digest of new Set(specs.flatMap(bundlesOf))) await track(digest, images.preloadFiles(digest));
+    for (const digest of new Set([...this.#wanted].flatMap(([name, spec]) => records.storedBundlesOf(name, spec))))
+      await track(digest, images.preloadFiles(digest));
     if (failures.length > 0) throw failures[0];
   }
 }

@@ -184,7 +184,8 @@ export class VersionChoice {
       await images.load(imagesOf(assigned.spec), (text) => {
         download.detail = text;
       });
-      for (const digest of bundlesOf(assigned.spec)) await images.preloadFiles(digest);
+      for (const digest of this.#parts.records.storedBundlesOf(assigned.name, assigned.spec))
+        await images.preloadFiles(digest);
     }
     return (await volumes.reserve(assigned))?.detail;
   }

@@ -33,7 +33,7 @@ export async function setOnNode(
     const next = withOverride(value, node, request);
     const { succeeded } = await platform.store.as(by).transact({
       checks: [{ kind: 'revision', key: KEYS.placements + name, equals: revision }],
-      writes: [putPlacement(name, next)],
+      writes: [putPlacement(name, next, records.keyOf(name))],
       dryRun,
     });
     if (succeeded) return { node: node.name, aid: node.aid, pinned: next.pinned?.[node.aid] ?? null };

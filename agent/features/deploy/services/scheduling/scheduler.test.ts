@@ -43,6 +43,7 @@ async function placed({ holder, runsOn = [], offline = [], refusal = null, revoc
       placementOf: () => placement,
       hasFolder: () => false,
       deploymentsOf: () => ({}),
+      keyOf: () => undefined,
       definitions: { local: new Map([['db', { revision: 1 }]]) },
       deployments: { local: new Map() },
     },

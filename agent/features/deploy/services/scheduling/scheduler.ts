@@ -284,7 +284,7 @@ export class Scheduler {
         { kind: 'revision', key: KEYS.definitions + name, equals: revision },
         { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
       ],
-      writes: [putPlacement(name, next)],
+      writes: [putPlacement(name, next, records.keyOf(name))],
     });
     if (succeeded && this.#describe(next) !== this.#describe(before))
       platform.node.record({

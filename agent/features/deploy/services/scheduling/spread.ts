@@ -157,11 +157,7 @@ async function reassign({ platform, records }: Parts, { name, from, fromId, toId
   const { succeeded } = await platform.store.transact({
     checks: [{ kind: 'revision', key: KEYS.placements + name, equals: stored.revision }],
     writes: [
-      putPlacement(name, {
-        ...stored.value,
-        replicas,
-        ...(home && { home: { node: toId } }),
-      }),
+      putPlacement(name, { ...stored.value, replicas, ...(home && { home: { node: toId } }) }, records.keyOf(name)),
     ],
   });
   if (!succeeded) throw conflict(name);

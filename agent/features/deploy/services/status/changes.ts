@@ -3,25 +3,31 @@
  * member can erase the replicated history.
  */
 import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
+import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
+import { withCiphertext } from '../public/sealed-spec.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Change } from '../records/history.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { subjectOf } from '../cluster/permissions.ts';
-import { KEYS, type Records } from '../records/records.ts';
+import { KEYS, Records } from '../records/records.ts';
 import { versionOf } from '../public/versions.ts';
 
 export class Changes {
   readonly close: () => void;
   readonly #records: Records;
+  /** The records without decryption. The local history is on disk, and this node may only have borrowed a key. */
+  readonly #stored: Records;
   readonly #history: DefinitionHistory<ServiceSpec>;
 
   /** Follows the store, because a change that needs approval takes effect after its request. */
   constructor({ platform, records }: Parts) {
     this.#records = records;
+    this.#stored = new Records(platform.store);
     this.#history = new DefinitionHistory<ServiceSpec>(platform, {
       activity: 'services',
       keyOf: (name) => KEYS.definitions + name,
+      isRewrite: isEncryptionOf,
       describe: (name, spec, before) => {
         const state =
           spec === null ? '' : ` (version ${versionOf(spec).slice(0, 7)}, replicas: ${String(spec.replicas)})`;
@@ -54,13 +60,13 @@ export class Changes {
   }
 
   async planRevert(span: Span): Promise<ReturnType<DefinitionHistory<ServiceSpec>['planRevert']>> {
-    const { entries } = await this.#records.definitions.list('');
+    const { entries } = await this.#stored.definitions.list('');
     this.#observe();
     return this.#history.planRevert(span, (name) => entries.find(({ key }) => key === name)?.value.spec ?? null);
   }
 
   #observe(): void {
-    const { definitions, histories } = this.#records;
+    const { definitions, histories } = this.#stored;
     const note = (name: string, revision: number, spec: ServiceSpec | null): void =>
       void this.#history.observe({
         name,
@@ -81,6 +87,12 @@ export class Changes {
     const [entry] = this.#records.histories.local.list(name, { limit: 1 }).entries;
     return entry?.key === name && entry.revision === revision ? entry.value.at(-1) : undefined;
   }
+}
+
+/** Whether `after` is `before` with its values encrypted. An app with only files keeps its definition as it is. */
+function isEncryptionOf(before: ServiceSpec, after: ServiceSpec): boolean {
+  const expected = after.sealed === undefined ? before : withCiphertext(before, after.sealed);
+  return versionOf(before) === versionOf(after) && canonicalJson(expected) === canonicalJson(after);
 }
 
 function actionOf(spec: ServiceSpec | null, before: ServiceSpec | null): Change['action'] {

@@ -27,7 +27,7 @@ import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } fro
 import type { ServiceSpec } from '../public/spec.ts';
 import { exitedProblem } from './exited.ts';
 import { keptUpdateProblem } from './kept-update.ts';
-import { plainPasswords, readablePasswords } from './readable-passwords.ts';
+import { readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { isUnencrypted } from '../cluster/app-keys.ts';
@@ -100,10 +100,8 @@ export class Problems {
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
     const hasRemoteDevice = this.#parts.platform.members.list().some(isRemote);
-    const passwordsOf = (name: string, spec: ServiceSpec): readonly Problem[] => {
-      if (hasRemoteDevice && isUnencrypted(this.#parts.platform, name)) return readablePasswords(name, spec);
-      return this.#parts.records.sourceOf(name) === undefined ? [] : plainPasswords(name, spec);
-    };
+    const passwordsOf = (name: string, spec: ServiceSpec): readonly Problem[] =>
+      hasRemoteDevice && isUnencrypted(this.#parts.platform, name) ? readablePasswords(name, spec) : [];
     // A remote device knows too little of the other nodes to judge the mesh.
     const ofMesh = isRemote(this.#parts.platform.members.self())
       ? []

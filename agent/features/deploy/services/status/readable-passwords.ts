@@ -2,7 +2,6 @@
  * Finds passwords that are written in a definition. A stolen remote device reveals those of its own apps, and of
  * definitions that were stored before mesh version 3. Pure.
  */
-import { advise, inTerminal } from '#core/errors/advice.ts';
 import { findPasswords } from '#agent/lib/secrets/passwords.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Problem } from '#agent/platform/feature.ts';
@@ -28,15 +27,6 @@ export function readablePasswords(name: string, spec: ServiceSpec): readonly Pro
   const next =
     'If that is a password, change it, and deploy the app again. Once the update is finalized, the new one is encrypted.';
   return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
-}
-
-/** Returns a notice if an app from Compose files has a password that is not a private value. */
-export function plainPasswords(name: string, spec: ServiceSpec): readonly Problem[] {
-  const places = placesOfPasswords(spec);
-  if (places.length === 0) return [];
-  const text = `every node can read ${places.join(', ')} of ${name}`;
-  const next = advise`${inTerminal('Run `robonet app up` in its folder, or apply its Compose file on the web page.')} That encrypts the passwords; also change them, because the history keeps the old ones.`;
-  return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, ...next }];
 }
 
 /** Returns the passwords in a definition that the owner should change when a remote device leaves the mesh. */

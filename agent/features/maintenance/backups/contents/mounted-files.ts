@@ -62,7 +62,7 @@ export async function changedFilesHere(platform: Platform, app: string): Promise
   for (const { target, path, bundle } of spec === undefined ? [] : writableCopiesOf(app, spec)) {
     const present = await platform.machine.use(LIVE_FILES).digestOf(path);
     if (present === undefined) continue;
-    const [deployed] = await (await platform.use('images')).files(bundle);
+    const [deployed] = await (await platform.use('services')).filesOf(app, bundle);
     if (present !== hash('sha256', Buffer.from(deployed?.content ?? '', 'base64'))) changed.push(target);
   }
   return changed;

@@ -135,6 +135,7 @@ function permits(signed: Replacement, { method, input: given }: Call): boolean {
     case 'backups.read-here':
     case 'services.missing-paths':
     case 'services.missing-here':
+    case 'services.lend-keys':
       return true;
     case 'services.confirm-node':
       return given['node'] === fingerprint;

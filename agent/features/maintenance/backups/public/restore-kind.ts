@@ -16,7 +16,7 @@ const methods = (text: string): ReadonlySet<string> => new Set(text.trim().split
 const FOR_ANY_RESTORE = methods(`
   backups.credentials backups.key backups.record-damage backups.state objects.key secrets.readers secrets.set
   images.missing images.pull images.put-blob images.put-files images.resolve images.tag
-  services.missing-paths services.missing-here
+  services.missing-paths services.missing-here services.lend-keys
 `);
 /**
  * The methods that a restore may call for the apps that it restores. They include reads, because damaged parts of the

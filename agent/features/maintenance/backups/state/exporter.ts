@@ -31,11 +31,15 @@ export interface ExportPolicy {
   runsSchedule(node: string): boolean;
 }
 
-export async function* listState(platform: Platform, parts: readonly OptionalPart[]): AsyncGenerator<Exported> {
+export async function* listState(
+  platform: Platform,
+  parts: readonly OptionalPart[],
+  by: Principal,
+): AsyncGenerator<Exported> {
   const isOftenAway = (node: string): boolean => mayBeAway(platform, node) || isRemote(platform.members.get(node));
   for (const [kind, { feature, state }] of await kindsOf(platform.features))
     try {
-      for (const item of await state.list(platform.platformOf(feature), parts)) {
+      for (const item of await state.list(platform.platformOf(feature), parts, by)) {
         const blobs = item.blobs?.map((blob) => ({ ...blob, access: state.blobAccess?.(blob.id) }));
         const optionalBlobs = item.blobs
           ?.filter(({ on = [] }) => on.length > 0 && on.every(isOftenAway))
