@@ -152,11 +152,22 @@ test('the same holds once the backends have moved to other nodes, and no port is
   const sum = await a('robonet app exec shop web -- busybox md5sum /www/big </dev/null');
   expect(await on('c', `curl -fsS http://${address('a')}:8000/shop/big | md5sum`)).toContain(sum.slice(0, 32));
   const relays = (
-    await a("nft list ruleset 2>/dev/null | grep -o 'dnat ip to ip daddr.*' | sed 's/.*://' | sort -u")
+    await a("nft list ruleset 2>/dev/null | grep -o 'tcp dnat ip to 127.0.0.1:.*' | sed 's/.*://' | sort -u")
   ).split('\n');
   expect(relays[0]).toMatch(/^\d+$/);
   const closed = [...relays.map((port) => `${address('a')} ${port}`), `${address('b')} 8080`, `${address('b')} 5432`];
   for (const target of closed) await on('c', `! busybox nc -w 2 ${target} </dev/null`);
+});
+
+test('UDP and SERVICE.NETWORK work between nodes', async () => {
+  const noPorts = "awk '/^Udp: [0-9]/ { print $3 }'";
+  const received = async () =>
+    Number(await a(`robonet app exec shop web -- cat /proc/net/snmp </dev/null | ${noPorts}`));
+  const before = await received();
+  await a('robonet app exec proxy nginx -- busybox timeout 3 nslookup example.org shop.lan </dev/null || true');
+  expect(await received()).toBeGreaterThan(before);
+  const names = ['wiki.proxy:8080', 'shop.lan.proxy:8080', 'helper.proxy_default:8080'];
+  expect(await reached('proxy nginx', names)).toEqual(names);
 });
 
 test('connections work again after the agents restart, and after an update of a backend', async () => {

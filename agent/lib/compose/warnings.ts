@@ -7,9 +7,10 @@
 /**
  * - `mistake`: the file probably does not say what its author means. Every deployment says so.
  * - `harmless`: roboNet differs from Docker without harm. Only `app config` and an app's first deployment say so.
+ * - `asked`: the app loses something that its owner may not need. The deployment that introduces it asks first.
  * - `refused`: the difference would do harm, and roboNet cannot avoid it. The warning is an error.
  */
-export type WarningClass = 'mistake' | 'harmless' | 'refused';
+export type WarningClass = 'mistake' | 'harmless' | 'asked' | 'refused';
 
 export const WARNINGS = {
   unsetVariable: 'mistake',
@@ -39,10 +40,12 @@ export const WARNINGS = {
   dockerSocket: 'harmless',
   imageInsteadOfBuild: 'harmless',
 
+  lostRoute: 'asked',
+
   unsupportedKey: 'refused',
   unsupportedBuild: 'refused',
   labelsForDocker: 'refused',
-  fixedAddress: 'refused',
+  networkAddress: 'refused',
   replicas: 'refused',
   stopTimeout: 'refused',
   securityProfile: 'refused',
@@ -53,4 +56,10 @@ export const WARNINGS = {
 export type WarningKind = keyof typeof WARNINGS;
 
 /** Whether a warning is also shown for an app that is deployed already. */
-export const isRepeated = ({ kind }: { readonly kind: WarningKind }): boolean => WARNINGS[kind] !== 'harmless';
+export const isRepeated = ({ kind }: { readonly kind: WarningKind }): boolean =>
+  !['harmless', 'asked'].includes(WARNINGS[kind]);
+
+/** Returns the texts of the warnings that a deployment asks about. */
+export const questionsIn = (
+  warnings: readonly { readonly kind: WarningKind; readonly text: string }[],
+): readonly string[] => [...new Set(warnings.flatMap(({ kind, text }) => (WARNINGS[kind] === 'asked' ? text : [])))];

@@ -3,7 +3,7 @@
  * and `output: tunnelMessage`. The caller wraps it in a `Tunnel`, and the handler returns `serveTunnel`.
  */
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
@@ -85,9 +85,9 @@ export class Tunnel extends Duplex {
   }
 }
 
-/** Joins a tunnel's stream to a socket that is still connecting, and closes the socket in the end. */
+/** Joins a tunnel's stream to a socket that has yet to emit `connect`, and closes the socket in the end. */
 export async function* serveTunnel(
-  socket: Socket,
+  socket: Duplex,
   { upload, signal }: { readonly upload: AsyncIterable<Uint8Array>; readonly signal: AbortSignal },
 ): AsyncGenerator<Message> {
   socket.allowHalfOpen = true;
@@ -102,7 +102,7 @@ export async function* serveTunnel(
       yield { refused };
       return;
     }
-    socket.setNoDelay();
+    if (socket instanceof Socket) socket.setNoDelay();
     yield 'open';
     const sent = pipeline(upload, socket);
     // It is awaited after the output.

@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
 import { type HealthCheck, type LoadedImage, localImage } from './containers.ts';
 import type { Resolve } from './container-fingerprint.ts';
-import { type ContainerSpec, unapprovedUlimits } from './container-spec.ts';
+import { type ContainerSpec, hostName, unapprovedUlimits } from './container-spec.ts';
 
 /** Docker's default timing of a health check. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };
@@ -212,6 +212,21 @@ export const composeName = (service: string, name: string): string => `${service
 /** The names of a container on its network. */
 export function namesOf(service: string, name: string, { aliases = [] }: ContainerSpec): readonly string[] {
   return [...new Set([name, composeName(service, name), ...aliases])];
+}
+
+/**
+ * Returns a container's names in the form NAME.NETWORK, which Docker resolves too. An app's name has dashes where its
+ * project may have underscores, so its default network has both spellings.
+ */
+export function qualifiedNamesOf(service: string, name: string, spec: ContainerSpec): readonly string[] {
+  const { network, networks = [`${service}_default`, `${service.replaceAll('-', '_')}_default`] } = spec;
+  const scopes = new Map(Object.entries(spec.aliasNetworks ?? {}));
+  const names = (network === undefined ? networks : []).flatMap((each) =>
+    namesOf(service, name, spec).flatMap((alias) =>
+      scopes.get(alias)?.includes(each) === false ? [] : `${alias}.${each}`,
+    ),
+  );
+  return [...new Set(names)].filter((each) => hostName.safeParse(each).success);
 }
 
 /**

@@ -12,6 +12,7 @@ import { withheldContainers } from './container-devices.ts';
 import { execThroughRuntime } from './container-exec.ts';
 import { hasCompleted, markFinished } from './container-exits.ts';
 import { networkFiles, guestFiles, serviceFiles } from './container-files.ts';
+import { guardsListeners } from './container-relay.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { inspectJob, startJob } from './container-jobs.ts';
 import { ContainerMonitor } from './container-monitor.ts';
@@ -31,6 +32,7 @@ import {
   planOf,
   portLabel,
   specsOf,
+  usesIpv6,
 } from './container-plan.ts';
 import { journalRegistrations, upgradeRemoval } from './migrations.ts';
 import { awaitStarts, bindTo, hasEnded, launchErrorOf, showUnits, starterUnit, stopUnits } from './container-units.ts';
@@ -89,8 +91,11 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const group = service.group as ContainerGroup;
     const folder = this.#folderOf(name);
     await this.#removals.get(name);
-    if (folder.exists)
-      await (keepsVolumes(folder.readPlan(), volumes) ? this.stopChanged(service) : this.stop(name, true));
+    if (folder.exists) {
+      const running = folder.readPlan();
+      const keepsNetwork = usesIpv6(running.containers) === usesIpv6(Object.values(specsOf(group)));
+      await (keepsNetwork && keepsVolumes(running, volumes) ? this.stopChanged(service) : this.stop(name, true));
+    }
     const previous = folder.exists ? folder.readPlan() : undefined;
     const plan = planOf(service, group, previous);
     const hasMemoryController = systemdHasController('memory');
@@ -204,14 +209,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     return hostNumber === undefined ? undefined : folder.read('gateway')?.replace(/\d+$/, String(hostNumber));
   }
 
-  namesAt(service: string, virtual: string): readonly string[] {
-    const records = this.#folderOf(service).read('peers.records')?.split('\n') ?? [];
-    return (
-      records
-        .find((line) => line.startsWith(`peer ${virtual} `))
-        ?.split(/[ ,]+/)
-        .slice(2) ?? []
-    );
+  guardsRelay(service: string, port: number): boolean {
+    return guardsListeners(this.#folderOf(service).read('firewall.loaded') ?? '', port);
   }
 
   async setNetwork(service: string, network: ServiceNetwork): Promise<void> {

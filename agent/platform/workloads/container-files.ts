@@ -5,7 +5,7 @@ import { firewallFiles } from './container-firewall.ts';
 import { bundlePath, file } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
 import { peerFiles, routesOf } from './container-peers.ts';
-import { type Plan, type PlannedContainer, type ServiceContext, specsOf } from './container-plan.ts';
+import { type Plan, type PlannedContainer, type ServiceContext, specsOf, usesIpv6 } from './container-plan.ts';
 import { neededBy } from './container-spec.ts';
 import { containerFiles } from './container-script.ts';
 import type { BundledFile, ServiceNetwork } from './containers.ts';
@@ -34,8 +34,7 @@ export function networkFiles(
   records?: string,
 ): readonly BundledFile[] {
   const routes = routesOf(network.peers, records);
-  const routed = plan.containers.filter(({ name }) => network.internal?.includes(name) !== true);
-  return [...peerFiles(routes, routed), ...firewallFiles(service, plan, network, routes)];
+  return [...peerFiles(routes, plan.containers, network.internal), ...firewallFiles(service, plan, network, routes)];
 }
 
 /** Returns the files of a container that the plan lacks. It leaves out the bundles that the service's own have. */
@@ -67,7 +66,12 @@ function startScript({ service: { name: service, isOffline }, group, plan, folde
     ([name, spec]) => `'${name}') echo ${neededBy(spec).join(' ')};;`,
   );
   const definitions =
-    shellVariables({ FOLDER: folder, CONTAINERS: names.join(' '), IS_OFFLINE: isOffline }) +
+    shellVariables({
+      FOLDER: folder,
+      CONTAINERS: names.join(' '),
+      IS_OFFLINE: isOffline,
+      HAS_IPV6: usesIpv6(plan.containers),
+    }) +
     shellFunction('await_dependencies', 'case $1 in', ...cases, 'esac') +
     shellFunction('dependencies_of', 'case $1 in', ...dependencies, 'esac');
   return networkScript(service, definitions + SERVICE_SCRIPT);

@@ -34,6 +34,7 @@ export function fingerprintOf(spec: ContainerSpec, resolve: Resolve, context: un
     networks: undefined,
     internalNetworks: undefined,
     aliasNetworks: undefined,
+    keptNetworks: undefined,
   };
   return hash('sha256', canonicalJson([settings, context]));
 }

@@ -129,15 +129,51 @@ test('a route to an address that another service has taken over leads nowhere', 
   expect(onNode(network, `get web ${virtual}:80`)).toEqual(['no']);
 });
 
-test('the relay learns the peer and the port of a connection, and is closed to the LAN and the node', () => {
-  const network = { isShared: true, relay: { port: 4000, source: '127.8.9' }, peers: [peerAt({ isRelayed: true })] };
-  const script = `serve 4000 peerhost; for port in 1 5432 65535; do get web ${virtual}:$port; done
-    get both ${virtual}:1; get lan 192.0.2.1:4000; get web 10.89.0.1:4000
-    perl -MIO::Socket::INET -e '${CLIENT}' 127.0.0.1:4000 127.8.9.1
-    nft list ruleset >saved; nft flush ruleset; nft -f saved`;
-  const host = virtual.slice('198.19.'.length);
-  const seen = [`127.0.${host} 127.8.9.1`, `127.21.${host} 127.8.9.56`, `127.255.${host} 127.8.9.255`];
-  expect(onNode(network, script)).toEqual([...seen, 'no', 'no', 'no', 'no']);
+/** Stands for the relay's UDP listener: replies with the address and port from which it sees the datagram come. */
+const UDP_RELAY = `perl -MIO::Socket::INET -e '$socket = IO::Socket::INET->new(Proto => "udp", LocalAddr => "127.0.0.1:$ARGV[0]") or die;
+  fork and exit; close STDOUT; close STDERR; $socket->send("$ARGV[0] " . $socket->peerhost . ":" . $socket->peerport . "\\n") while $socket->recv($_, 99)'`;
+const TCP_RELAY = `perl -MIO::Socket::INET -e '$server = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ARGV[0]", Listen => 9) or die;
+  fork and exit; close STDOUT; close STDERR; while ($client = $server->accept) { print $client "$ARGV[0] ", $client->peerport, "\\n"; close $client }'`;
+/** Sends a datagram from port 258, and prints the reply. */
+const ASK = `perl -MIO::Socket::INET -e '$socket = IO::Socket::INET->new(Proto => "udp", LocalPort => 258, PeerAddr => shift);
+  $socket->send(1); $SIG{ALRM} = sub { print "no\\n"; exit }; alarm 1; print defined $socket->recv($_, 99) ? $_ : "no\\n"'`;
+const fromLoopback = (listener, port) => expect.stringMatching(`^${listener} 127[.\\d]+:${port}$`);
+const RELAY = { tcp: 4000, udp: 4001 };
+
+test('the relay learns the port and the client socket of TCP and UDP, and is closed to all but the clients', () => {
+  const network = { isShared: true, peers: [peerAt({ isRelayed: true, relay: RELAY }, ['web', 'db'])] };
+  const script = `nft list ruleset >saved; nft flush ruleset; nft -f saved; ${TCP_RELAY} 4000; ${UDP_RELAY} 4001
+    for port in 1 5432 65535; do get web ${virtual}:$port; done
+    for from in web db both; do inside $from ${ASK} ${virtual}:53; done
+    get both ${virtual}:1; perl -MIO::Socket::INET -e '${CLIENT}' 127.0.0.1:4000 127.1.2.2:5432; ${ASK} 127.0.0.1:4001`;
+  const tcp = ['4000 1', '4000 5432', '4000 65535'];
+  const udp = [fromLoopback(4001, 53), fromLoopback(4001, 53)];
+  const lines = onNode(network, script);
+  expect(lines).toEqual([...tcp, ...udp, 'no', 'no', 'no', 'no']);
+  expect(lines[3]).not.toBe(lines[4]);
+});
+
+test("another node's published ports lead to the relay, its other ports do not, and an internal container reaches neither", () => {
+  const ports = [
+    { first: 1_880, count: 5, protocol: 'tcp' },
+    { first: 1_883, count: 1, protocol: 'tcp' },
+    { first: 1_883, count: 1, protocol: 'tcp' },
+    { first: 514, count: 1, protocol: 'udp' },
+  ];
+  const network = { ...ISOLATED, relayed: [{ address: '192.0.2.2', ports, relay: RELAY }] };
+  const script = `${TCP_RELAY} 4000; ${UDP_RELAY} 4001; ${count('lan', 'input', 'th dport { 514, 1883 }')}
+    for from in web db; do get $from 192.0.2.2:1883; inside $from ${ASK} 192.0.2.2:514; get $from 192.0.2.2:80; done
+    inside lan ${SHOW_COUNT}`;
+  const fromWeb = ['4000 1883', fromLoopback(4001, 514), '192.0.2.2'];
+  expect(onNode(network, script)).toEqual([...fromWeb, 'no', 'no', 'no', 'packets 0']);
+});
+
+test("a UDP sender that keeps its port follows the relay to a new listener, as after the agent's restart", () => {
+  const network = (udp) => ({ isShared: true, peers: [peerAt({ isRelayed: true, relay: { tcp: 4000, udp } })] });
+  const [{ content }] = networkFiles('app', plan, network(4002)).filter(({ path }) => path === 'firewall.nft');
+  const script = `${UDP_RELAY} 4001; ${UDP_RELAY} 4002; inside web ${ASK} ${virtual}:514
+    echo ${content} | base64 -d >firewall.nft; sh ./firewall.sh; inside web ${ASK} ${virtual}:514`;
+  expect(onNode(network(4001), script)).toEqual([fromLoopback(4001, 514), fromLoopback(4002, 514)]);
 });
 
 test("an update holds the relay's connections, but not the agent's probes", () => {
@@ -180,6 +216,21 @@ test("a group's trial pauses and counts the data that crosses its boundary, and 
     ...['no', 'exchanged', 'none'],
     ...['no', 'no', 'with_others'],
   ]);
+});
+
+test('with IPv6, containers that share no network do not reach each other through the gateway', () => {
+  const withIpv6 = { containers: plan.containers.map((each) => ({ ...each, hasIpv6: true })) };
+  const files = networkFiles('app', withIpv6, { peers: [], apart: ISOLATED.apart });
+  const { content } = files.find(({ path }) => path === 'firewall.nft');
+  const send = `inside web perl -MIO::Socket::IP -e 'IO::Socket::IP->new(Proto => "udp", PeerHost => "fd89::3", PeerPort => 9)->send(1)'`;
+  const script = `echo 1 >/proc/sys/net/ipv6/conf/all/forwarding; ip address add fd89::1/64 dev podman0 nodad
+    inside web ip address add fd89::2/64 dev eth0 nodad; inside db ip address add fd89::3/64 dev eth0 nodad
+    inside web ip route add fd89::3 via fd89::1
+    inside web ip neighbour add fd89::1 dev eth0 lladdr $(ip -brief link show podman0 | awk '{ print $3 }')
+    nft 'table ip6 seen { chain seen { type filter hook forward priority -100; udp dport 9 counter; }; }'
+    show() { nft list table ip6 seen | grep -o 'packets [0-9]*'; }
+    ${send}; show; echo fd89:: >prefix6; echo ${content} | base64 -d >firewall.nft; sh ./firewall.sh; ${send}; show`;
+  expect(onNode({}, script)).toEqual(['packets 1', 'packets 1']);
 });
 
 test('rules that no longer apply are removed', () => {

@@ -1,24 +1,28 @@
 /**
  * The node's nftables rules that separate a service's containers, and that connect them to those of other services on
  * shared networks (docs/internals/container-networks.md). shell/firewall.sh loads them, and defines `$own_bridge`,
- * `$own_gateway` and `$container_NUMBER`. Pure.
+ * `$own_gateway`, `$container_NUMBER`, and with IPv6 `$own_subnet6` and `$own_gateway6`. Pure.
  */
 import { isIPv4 } from 'node:net';
 import { podmanName, shellVariables } from './container-arguments.ts';
 import { file } from './container-mounts.ts';
 import { bridgeTableOf, kernelIdOf, tableOf } from './container-network.ts';
 import { PODMAN_DOMAIN, type Route } from './container-peers.ts';
-import type { Plan } from './container-plan.ts';
+import { type Plan, usesIpv6 } from './container-plan.ts';
+import { listenerRules, nodeRules, routesTo } from './container-relay.ts';
 import { zoneRule } from './container-udp.ts';
-import { type BundledFile, RELAY_SOURCE, type RelayAddress, type ServiceNetwork, VIRTUAL_RANGE } from './containers.ts';
+import { type BundledFile, RELAY_SOURCE, type ServiceNetwork, VIRTUAL_RANGE } from './containers.ts';
 import { FIREWALL_SCRIPT } from './shell/scripts.ts';
 
 /** The chains that these rules add to the service's table, with their hooks. */
 const CHAINS = {
   peer_zones: 'type filter hook prerouting priority -300;',
   peer_routes: 'type nat hook prerouting priority -101;',
-  relay_target: '',
+  node_zones: '',
+  node_routes: '',
   relay_source: 'type nat hook input priority 99;',
+  host_source: 'type nat hook postrouting priority 98;',
+  relay_input: 'type filter hook input priority -3;',
   peer_source: 'type nat hook postrouting priority 99;',
   own_forward: 'type filter hook forward priority -2;',
   own_input: 'type filter hook input priority -2;',
@@ -66,10 +70,12 @@ class FirewallRules {
   readonly #apart: readonly (readonly [string, string])[];
   readonly #network: ServiceNetwork;
   readonly #routes: readonly Route[];
+  readonly #hasIpv6: boolean;
 
   constructor(service: string, plan: Plan, network: ServiceNetwork, routes: readonly Route[]) {
     this.#service = service;
     this.#network = network;
+    this.#hasIpv6 = usesIpv6(plan.containers);
     this.#numbers = new Map(
       plan.containers.flatMap(({ name, hostNumber }) => (hostNumber === undefined ? [] : [[name, hostNumber]])),
     );
@@ -85,7 +91,7 @@ class FirewallRules {
 
   text(): string {
     const table = tableOf(this.#service);
-    const lines = [this.#sharedNetworks(), this.#isolation()]
+    const lines = [this.#sharedNetworks(), ...this.#relay(), this.#isolation()]
       .flatMap((rules) => Object.entries(rules))
       .flatMap(([chain, rules]) => rules.map((rule) => `add rule ${table} ${chain} ${rule}\n`));
     return lines.join('') + (this.isIsolated ? this.#bridgeTable() : '');
@@ -97,24 +103,35 @@ class FirewallRules {
 
   #sharedNetworks(): Rules {
     if (this.#network.isShared !== true) return {};
-    const { relay } = this.#network;
     const translations = this.#routes.flatMap(({ virtual, shared }) => {
       const clients = shared?.clients.filter((name) => this.#numbers.has(name)) ?? [];
       if (shared === undefined || clients.length === 0) return [];
       const match = `iifname $own_bridge ip saddr ${this.#addressesOf(clients)} ip daddr ${virtual}`;
       if (shared.address !== undefined && isIPv4(shared.address))
         return `${match} ct mark set ${kernelIdOf(shared.service)} dnat ip to ${shared.address}`;
-      return shared.isRelayed === true && relay !== undefined ? `${match} meta l4proto tcp goto relay_target` : [];
+      return shared.relay === undefined ? [] : routesTo(shared.relay, match);
     });
     return {
-      peer_zones: this.#routes.flatMap(({ virtual, shared }) =>
-        shared?.address === undefined ? [] : `iifname $own_bridge ${zoneRule(virtual, shared.address)}`,
-      ),
+      peer_zones: this.#routes.flatMap(({ virtual, shared }) => {
+        const target = shared?.address ?? shared?.relay?.udp;
+        return target === undefined ? [] : `iifname $own_bridge ${zoneRule(virtual, String(target))}`;
+      }),
       peer_routes: translations,
       peer_source: [`oifname $own_bridge ip saddr ${RELAY_SOURCE} masquerade`],
       own_forward: this.#routes.map(({ virtual }) => `iifname $own_bridge ip daddr ${virtual} reject`),
-      ...(relay && relayRules(relay)),
     };
+  }
+
+  #relay(): readonly Rules[] {
+    const { relayed = [] } = this.#network;
+    const ofPeers = this.#routes.flatMap(({ shared }) => shared?.relay ?? []);
+    const listeners = listenerRules([...ofPeers, ...relayed.map(({ relay }) => relay)]);
+    if (relayed.length === 0) return [listeners];
+    const entries = {
+      peer_zones: ['iifname $own_bridge jump node_zones'],
+      peer_routes: ['iifname $own_bridge jump node_routes'],
+    };
+    return [listeners, nodeRules(relayed), entries];
   }
 
   #isolation(): Rules {
@@ -175,6 +192,7 @@ class FirewallRules {
       ([from, to]) => `iifgroup ${groupOf(from)} oifgroup { ${to.map(groupOf).join(', ')} } drop`,
     );
     const notIPv4 = this.#internal.map((name) => `iifgroup ${groupOf(name)} ether type != { ip, arp } drop`);
+    const detour = this.#hasIpv6 ? ['ip6 daddr $own_subnet6 ip6 daddr != $own_gateway6 drop'] : [];
     return `table ${bridgeTableOf(this.#service)} {
   chain prerouting {
     type filter hook prerouting priority -300
@@ -187,39 +205,11 @@ class FirewallRules {
   }
   chain input {
     type filter hook input priority -200
-    ${notIPv4.join('\n    ')}
+    ${[...notIPv4, ...detour].join('\n    ')}
   }
 }
 `;
   }
-}
-
-/**
- * Returns the rules that lead a connection to the relay, which cannot ask for the original destination. So the relay
- * sees one to port HIGH * 256 + LOW of 198.19.X.Y come from SOURCE.LOW and go to 127.HIGH.X.Y. Each value has its own
- * rule or element, because nftables converts no port to an address.
- */
-function relayRules({ port, source }: RelayAddress): Rules {
-  const bytes = Array.from({ length: 256 }, (_, byte) => byte);
-  const bits = [1, 2, 4, 8, 16, 32, 64, 128].map(String);
-  const toRelay = `tcp dport ${String(port)} ct state new`;
-  const sources = bytes.map((low) => `${String(low)} : ${source}.${String(low)}`);
-  return {
-    relay_target: [
-      'ct mark set 0',
-      ...bits.map((bit) => `tcp dport & ${bit} != 0 ct mark set ct mark | ${bit}`),
-      ...bytes.map((high) => {
-        const ports = `${String(256 * high)}-${String(256 * high + 255)}`;
-        return `tcp dport ${ports} dnat ip to ip daddr & 0.0.255.255 | 127.${String(high)}.0.0 : ${String(port)}`;
-      }),
-    ],
-    relay_source: [
-      `iifname $own_bridge ip daddr 127.0.0.0/8 ${toRelay} snat ip to ct mark map { ${sources.join(', ')} }`,
-    ],
-    own_input: ['iifname != $own_bridge', 'ip daddr != 127.0.0.0/8'].map(
-      (from) => `${from} ${toRelay} reject with tcp reset`,
-    ),
-  };
 }
 
 /** Returns the nftables expression that matches a DNS query for this name, in upper or lower case. */

@@ -1,6 +1,8 @@
 /** A container's /etc/hosts and /etc/resolv.conf, as Docker writes them, and where it finds its peers. Pure. */
+import { isIPv4 } from 'node:net';
 import { join } from 'node:path';
-import { containerUnit, namesOf, shellFunction, shellVariables } from './container-arguments.ts';
+import { addressCommands } from './container-addresses.ts';
+import { containerUnit, namesOf, qualifiedNamesOf, shellFunction, shellVariables } from './container-arguments.ts';
 import { portGroupOf } from './container-firewall.ts';
 import { DOCKER_DNS, PODMAN_DOMAIN } from './container-peers.ts';
 import {
@@ -39,7 +41,7 @@ export function listedNames(
   const { networks = [], internalNetworks = [], dns = [] } = own;
   const spec = specs[sibling] as ContainerSpec;
   // With its own DNS servers, Podman 4.3 does not resolve the other containers.
-  if (dns.length > 0) return namesOf(service, sibling, spec);
+  if (dns.length > 0) return [...namesOf(service, sibling, spec), ...qualifiedNamesOf(service, sibling, spec)];
   const shared = networks.filter((network) => spec.networks?.includes(network));
   // The DNS server knows one network, so it would answer with every container that has the alias.
   const contested = (spec.aliases ?? []).filter(
@@ -74,12 +76,13 @@ export function nameResolutionOf(
     return names.length === 0 ? [] : `$subnet.${String(hostNumber)}\t${names.join(' ')}`;
   });
   const fullName = spec.domainName === undefined ? '' : `${hostname}.${spec.domainName} `;
+  const ownAddress = spec.addresses?.find(({ address }) => isIPv4(address))?.address ?? '$subnet.$number';
   const lines = [
     network === 'host' ? '$(cat /etc/hosts)' : DOCKER_HOSTS,
     ...Object.entries(extraHosts).flatMap(([host, addresses]) =>
       [addresses].flat().map((address) => `${address === 'host-gateway' ? node : address}\t${host}`),
     ),
-    ...(network === undefined ? [`$subnet.$number\t${fullName}${hostname}`, ...siblings] : []),
+    ...(network === undefined ? [`${ownAddress}\t${fullName}${hostname}`, ...siblings] : []),
   ];
   // A guest has the number of the container whose place in the firewall it takes.
   const twin = plan.containers.find(({ hostNumber }) => hostNumber !== undefined && hostNumber === ownNumber);
@@ -103,6 +106,7 @@ export function nameResolutionOf(
       ...mount(`${owner}.hosts`, HOSTS),
       ...(usesDockerDns(specs[owner] as ContainerSpec) ? mount(`${owner}.resolv`, RESOLV_CONF) : []),
     ],
-    definitions: variables + shellFunction('print_hosts', `printf '%s\\n' "${lines.join('\n')}"`),
+    definitions:
+      variables + addressCommands(spec) + shellFunction('print_hosts', `printf '%s\\n' "${lines.join('\n')}"`),
   };
 }

@@ -4,6 +4,7 @@
  * still reaches a peer that has moved. Pure.
  */
 import { isIPv4 } from 'node:net';
+import { addressRules } from './container-addresses.ts';
 import { file } from './container-mounts.ts';
 import { freeNumber, type PlannedContainer } from './container-plan.ts';
 import { hostName } from './container-spec.ts';
@@ -63,9 +64,19 @@ export function routesOf(peers: readonly Peer[], records = ''): readonly Route[]
 
 /**
  * Returns the hosts entries, DNS records and nftables rules with which containers reach these peers. `peers.direct` has
- * the nodes' own addresses, for containers that get no rules. `routed` are the containers that may reach other machines.
+ * the nodes' own addresses, for containers that get no rules. The `internal` containers may not reach other machines.
  */
-export function peerFiles(routes: readonly Route[], routed: readonly PlannedContainer[] = []): readonly BundledFile[] {
+export function peerFiles(
+  routes: readonly Route[],
+  containers: readonly PlannedContainer[] = [],
+  internal: readonly string[] = [],
+): readonly BundledFile[] {
+  const routed = containers.filter(({ name }) => !internal.includes(name));
+  const fixed = routes.flatMap(({ virtual, shared }) =>
+    (shared?.fixedAddresses ?? []).filter((address) => isIPv4(address)).map((address) => [address, virtual] as const),
+  );
+  // Of two peers with one address, the first has it.
+  const addresses = addressRules(containers, new Map(fixed.toReversed()));
   const hosts = (key: 'node' | 'resolved', listed: readonly Route[]): string =>
     listed.map((route) => `${route[key]}\t${route.names.join(' ')} ${MARK}\n`).join('');
   const answersAtNode = ({ shared, ports = [] }: Route): boolean => shared === undefined || ports.length > 0;
@@ -77,7 +88,9 @@ export function peerFiles(routes: readonly Route[], routed: readonly PlannedCont
   const translations = routes.flatMap(({ virtual, node, ports, shared }) => {
     if (ports === undefined) return [`ip daddr ${virtual} dnat to ${node}`];
     const sources = shared === undefined ? [''] : sourcesOf(routed.filter(({ name }) => shared.clients.includes(name)));
-    const rules = [`ip protocol icmp dnat to ${node}`, ...ports.flatMap((port) => portRules(port, node))];
+    // The relay carries a published port too, which would otherwise be readable on the LAN.
+    const direct = shared?.isRelayed === true ? [] : ports;
+    const rules = [`ip protocol icmp dnat to ${node}`, ...direct.flatMap((port) => portRules(port, node))];
     return sources.flatMap((source) => rules.map((rule) => `${source}ip daddr ${virtual} ${rule}`));
   });
   // The node's firewall decides on the other ports of a container on a shared network.
@@ -108,8 +121,8 @@ table ip robonet {
     file('peers.virtual', hosts('resolved', routes)),
     file('peers.records', records.join('')),
     file('peers.direct', hosts('node', routes.filter(answersAtNode))),
-    file('peers.nft', rules),
-    file('peers.zones', peerZoneRules(routes)),
+    file('peers.nft', rules + addresses.required),
+    file('peers.zones', peerZoneRules(routes) + addresses.optional),
   ];
 }
 
@@ -118,7 +131,11 @@ function sourcesOf(containers: readonly PlannedContainer[]): readonly string[] {
   const numbers = containers.flatMap(({ hostNumber }) =>
     hostNumber === undefined ? [] : `0.0.0.${String(hostNumber)}`,
   );
-  return numbers.length === 0 ? [] : [`ip saddr & 0.0.0.255 { ${numbers.join(', ')} } `];
+  const fixed = containers.flatMap(({ addresses = [] }) => addresses.map(({ address }) => address)).filter(isIPv4);
+  return [
+    ...(numbers.length === 0 ? [] : [`ip saddr & 0.0.0.255 { ${numbers.join(', ')} } `]),
+    ...(fixed.length === 0 ? [] : [`ip saddr { ${fixed.join(', ')} } `]),
+  ];
 }
 
 function portRules({ protocol, container, host, count }: NonNullable<Peer['ports']>[number], node: string): string[] {

@@ -4,15 +4,16 @@ import { healthCheckOf, resolverOf } from './container-arguments.ts';
 import {
   type Containers,
   type ContainerSpec,
+  type NetworkAddress,
   mustKeepRunning,
   namespaceOwnersOf,
+  type PortRange,
   type PublishedPort,
   publishedPorts,
   startOrder,
 } from './container-spec.ts';
 import type { ContainerGroup, HealthCheck } from './containers.ts';
 import type { WithheldContainer } from './container-devices.ts';
-import type { PortRange } from './listening.ts';
 import type { AttachedVolumes, ServiceWorkload } from './workloads.ts';
 
 /** The last bytes of the addresses in a service's /24 network. */
@@ -30,6 +31,10 @@ export interface PlannedContainer {
    * The last byte of the container's address on the service's network. It stays the same through restarts and updates.
    */
   readonly hostNumber?: number | undefined;
+  readonly addresses?: readonly NetworkAddress[] | undefined;
+  readonly hasIpv6?: boolean | undefined;
+  /** The first of the container's own name servers. */
+  readonly nameServer?: string | undefined;
   /** True if systemd and the agent stop restarting the container after `restartsMax` restarts. */
   readonly hasRestartLimit?: boolean;
   /** True if the container can change its firewall, and so may block DNS on purpose, as a VPN client does. */
@@ -94,6 +99,9 @@ export function planOf(service: ServiceWorkload, group: ContainerGroup, previous
       published: ports.map(({ container, count = 1, protocol = 'tcp' }) => ({ first: container, count, protocol })),
       fingerprint: service.fingerprints?.get(name),
       hostNumber: hostNumbers.get(name),
+      addresses: spec.addresses,
+      hasIpv6: spec.hasIpv6,
+      nameServer: spec.dns?.[0],
       hasRestartLimit: spec.restartsMax !== undefined,
       mustKeepRunning: mustKeepRunning(name, specs),
       hasOwnFirewall:
@@ -103,6 +111,10 @@ export function planOf(service: ServiceWorkload, group: ContainerGroup, previous
   const { version, volumes, unstarted } = service;
   return { version, containers, unstarted, ports: hostPortsOf(group).map(portLabel), volumes };
 }
+
+/** Whether a service's network has IPv6. It cannot gain or lose that while it exists. */
+export const usesIpv6 = (containers: readonly Pick<PlannedContainer, 'hasIpv6'>[]): boolean =>
+  containers.some(({ hasIpv6 }) => hasIpv6 === true);
 
 export function isKept({ name, fingerprint }: PlannedContainer, next: ServiceWorkload): boolean {
   return fingerprint !== undefined && fingerprint === next.fingerprints?.get(name);

@@ -10,6 +10,7 @@ import {
   endpointArguments,
   healthCheckOf,
   podmanName,
+  qualifiedNamesOf,
   quoted,
   resolverOf,
   RUN_OPTIONS,
@@ -78,7 +79,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     ...mounts.map((mount) => mount.option),
     ...words.slice(0, words.indexOf('--')),
   ];
-  const ownWith = (lockOptions: readonly string[]): readonly string[] => [
+  const ownWith = (lockOptions: readonly string[], aliases: readonly string[] = []): readonly string[] => [
     '--sdnotify=conmon',
     ...(spec.discardsOutput === true
       ? ['--log-driver=none']
@@ -87,10 +88,13 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     `--label-file=${name}.label`,
     ...lockOptions,
     ...endpointArguments(service.name, name, service.isOffline === true ? { ...spec, ports: [] } : spec),
+    ...aliases.map((alias) => `--network-alias=${alias}`),
     '--',
     imageName,
     ...command,
   ];
+  // The label leaves these out, so that a container keeps its own files when its networks change.
+  const qualifiedNames = qualifiedNamesOf(service.name, name, spec);
   const label = fingerprintOf(spec, resolve, [common, ownWith(locks.labelled), hostNumber]);
   const container = podmanName(service.name, name);
   const runCheck = check && [
@@ -136,7 +140,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
     shellFunction('release_mounts', ...mounts.flatMap((mount) => mount.cleanUp ?? []), locks.cleanUp),
     eachFileFunction(writableFiles.map(quoted)),
     shellFunction('create', `create_like_docker ${quoted(withDockerDefaults(common, spec, image))} "$@"`),
-    shellFunction('create_permanent', `create ${quoted(ownWith(locks.options))}`),
+    shellFunction('create_permanent', `create ${quoted(ownWith(locks.options, qualifiedNames))}`),
     shellFunction('with_own_command', `"$@" ${quoted(command)}`),
     shellFunction('run_check', runCheck === undefined ? 'true' : quoted(runCheck)),
     HOST_PATH_FUNCTIONS,

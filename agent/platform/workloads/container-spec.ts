@@ -139,6 +139,16 @@ const healthCheck = z.strictObject({
   retries: z.int().min(0).optional(),
 });
 
+const plainAddress = z.union([z.ipv4(), z.ipv6()]);
+const networkAddress = z.strictObject({
+  network: hostName,
+  address: plainAddress,
+  subnet: z.union([z.cidrv4(), z.cidrv6()]).optional().describe('absent if another project declares the network'),
+  gateway: plainAddress.optional().describe('leads to the node'),
+  isAssigned: z.boolean().optional().describe('chosen from the subnet, so that no other app can rely on it'),
+});
+export type NetworkAddress = z.infer<typeof networkAddress>;
+
 export const containerSpec = z.strictObject({
   image: imageReference,
   pin: imagePin.optional().describe('what `image` stood for; filled in when the service is applied'),
@@ -186,6 +196,12 @@ export const containerSpec = z.strictObject({
     .record(hostName, z.array(hostName).readonly())
     .optional()
     .describe('the networks of each alias that does not apply on all of them'),
+  keptNetworks: z
+    .record(hostName, hostName)
+    .optional()
+    .describe('the networks from before a renaming that other apps have joined, each with its new name'),
+  addresses: list(networkAddress).describe('its addresses as the containers on its networks see them'),
+  hasIpv6: z.boolean().optional().describe("the service's private network has IPv6 too"),
   dns: list(address),
   dnsSearch: list(hostName),
   extraHosts: z.record(hostName, z.union([hostAddress, z.array(hostAddress).readonly()])).optional(),
@@ -348,6 +364,12 @@ export function writesToShare(containers: Containers = {}): boolean {
 }
 
 export const isBoundToNode = (containers?: Containers): boolean => nodePathsOf(containers).length > 0;
+
+export interface PortRange {
+  readonly first: number;
+  readonly count: number;
+  readonly protocol: 'tcp' | 'udp';
+}
 
 export interface PublishedPort {
   readonly port: number;

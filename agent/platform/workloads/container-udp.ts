@@ -11,9 +11,13 @@ import { shellVariables } from './container-arguments.ts';
 /** The range of conntrack zones to choose from. Zone 0 is the default, and so is left out. */
 const ZONES = { first: 1, count: 65_535 };
 
+/** Returns the statement that puts a flow into the zone of its present target. */
+export const udpZone = (target: string): string =>
+  `ct original zone set ${String(freeNumber(target, ZONES, new Set()))}`;
+
 /** Returns the rule that puts UDP flows to a virtual address into the zone of the address that it now leads to. */
 export const zoneRule = (virtual: string, target: string): string =>
-  `ip daddr ${virtual} ip protocol udp ct original zone set ${String(freeNumber(target, ZONES, new Set()))}`;
+  `ip daddr ${virtual} ip protocol udp ${udpZone(target)}`;
 
 /**
  * Returns nftables rules for a container's network namespace that put UDP flows to each node into their own conntrack

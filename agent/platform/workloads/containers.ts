@@ -1,6 +1,6 @@
 /** `platform.workloads.containers`: Podman on this node (docs/internals/containers.md). */
 import type { Spawned } from '../sandbox/execution.ts';
-import type { ContainerSpec } from './container-spec.ts';
+import type { ContainerSpec, PortRange } from './container-spec.ts';
 
 /** The skill that a node with Podman announces. */
 export const CONTAINERS_SKILL = 'containers';
@@ -16,6 +16,8 @@ export const IMAGE_REPOSITORY = 'localhost/robonet';
 export const VIRTUAL_RANGE = '198.19.0.0/16';
 /** The source address of the agent's connections for containers of other nodes, by which an update holds them. */
 export const RELAY_SOURCE = '127.19.0.1';
+/** The address of the relay's listeners. */
+export const RELAY_HOST = '127.0.0.1';
 
 export const containerSkills = (engine: ContainerEngine): readonly string[] =>
   engine.isInstalled() ? [CONTAINERS_SKILL] : [];
@@ -100,7 +102,7 @@ export interface Peer {
     readonly host: number;
     readonly count: number;
   }[];
-  /** Set for a container on a shared network. Its other ports are reached at `address`, or else through the relay. */
+  /** Set for a container on a shared network. Its ports are reached at `address`, or else through the relay. */
   readonly shared?: {
     readonly service: string;
     /** The one of `names` that only this container has. The peer keeps its virtual address under it. */
@@ -109,15 +111,22 @@ export interface Peer {
     readonly clients: readonly string[];
     /** The container's own address, if it runs on this node. */
     readonly address?: string | undefined;
+    /** The IPv4 addresses that its file gives it on the shared networks. */
+    readonly fixedAddresses?: readonly string[];
     readonly isRelayed?: boolean;
+    /** The relay's listeners for this peer. Set once they are open. */
+    readonly relay?: RelayPorts;
   };
 }
 
-/** Where the agent accepts a service's connections to relayed peers. */
-export interface RelayAddress {
-  readonly port: number;
-  /** The first three bytes of a loopback address, from which it expects them. */
-  readonly source: string;
+/** The ports at `RELAY_HOST` on which the agent accepts one service's traffic for one destination. */
+export type RelayPorts = Readonly<Record<PortRange['protocol'], number>>;
+
+/** The ports that services publish at an address of another node. Traffic to them goes through the relay. */
+export interface RelayedAddress {
+  readonly address: string;
+  readonly ports: readonly PortRange[];
+  readonly relay: RelayPorts;
 }
 
 /** What the containers of a service may reach. It can change while they run. */
@@ -125,7 +134,7 @@ export interface ServiceNetwork {
   readonly peers: readonly Peer[];
   /** True if another service is on one of its networks. */
   readonly isShared?: boolean;
-  readonly relay?: RelayAddress | undefined;
+  readonly relayed?: readonly RelayedAddress[];
   /** The pairs of containers that share no network, each in both orders. */
   readonly apart?: readonly (readonly [string, string])[];
   /** The containers that are only on internal networks. */
@@ -228,8 +237,8 @@ export interface ContainerEngine {
   hostPorts(service: string): Promise<readonly number[]>;
   /** Updates what the service's running containers can reach. It costs nothing if that is unchanged. */
   setNetwork(service: string, network: ServiceNetwork): Promise<void>;
-  /** Returns the names of the peer that has this virtual address in the service's containers. */
-  namesAt(service: string, virtual: string): Promise<readonly string[]>;
+  /** Whether the node has loaded the service's rules for the relay's listeners with this TCP port. */
+  guardsRelay(service: string, port: number): Promise<boolean>;
   /** Returns Docker's containers on the networks that a service had there before it moved in. */
   dockerNeighbours(service: string): Promise<readonly DockerNeighbour[]>;
   /** Gives the running containers the node's name servers. It costs little if those are unchanged. */

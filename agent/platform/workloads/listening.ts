@@ -1,6 +1,6 @@
 /** The ports on which the programs of a network namespace listen, from /proc. */
 import { readFileSync } from 'node:fs';
-import type { PublishedPort } from './container-spec.ts';
+import type { PortRange, PublishedPort } from './container-spec.ts';
 import { readProc } from './processes.ts';
 import { runAsRoot } from './root-script.ts';
 
@@ -14,13 +14,6 @@ export interface Listener {
   readonly address: string;
   readonly uid: number;
   readonly inode: string;
-}
-
-/** Ports inside a container that the node publishes. */
-export interface PortRange {
-  readonly first: number;
-  readonly count: number;
-  readonly protocol: Protocol;
 }
 
 /** The state of a listening TCP socket, and of a UDP socket without a peer. */

@@ -48,23 +48,43 @@ export const OUTSIDE_TRAFFIC: Port<OutsideTraffic> = {
 };
 
 /** The ports of DNS, of the containers' own DNS server, and of NTP. */
-const LOOKUP_PORTS = '{ 53, 10053, 123 }';
+const LOOKUP_PORTS = [53, 10_053, 123];
+/**
+ * Accepts the packets of a look-up, also through the relay, which changes its port. Each port has a rule, because
+ * nft 1.0 cannot print a set of `ct` ports back.
+ */
+const ACCEPT_LOOKUPS = ['tcp', 'udp']
+  .flatMap((protocol) => LOOKUP_PORTS.map((port) => `meta l4proto ${protocol} ct original proto-dst ${String(port)}`))
+  .map((lookup) => `${lookup} accept`)
+  .join('; ');
 
 const removalOf = (table: string): string => `table ${table}\ndelete table ${table}\n`;
 
 /** A script that runs the nftables commands `$2` if the table `$1` exists. */
 const IF_TABLE_EXISTS = 'if nft "list table $1" >/dev/null 2>&1; then nft "$2"; fi';
 
+const FAMILIES = ['ip', 'ip6'] as const;
+
 /** Matches the packets whose address has, or with `!=` lacks, one of these last bytes. */
-const hostMatch = (field: 'saddr' | 'daddr', operator: '==' | '!=', hosts: readonly number[]): string =>
-  `ip ${field} & 0.0.0.255 ${operator} { ${hosts.map((host) => `0.0.0.${String(host)}`).join(', ')} }`;
+function hostMatch(
+  ip: (typeof FAMILIES)[number],
+  field: 'saddr' | 'daddr',
+  operator: '==' | '!=',
+  hosts: readonly number[],
+): string {
+  const addressOf = (host: number): string => (ip === 'ip' ? `0.0.0.${String(host)}` : `::${host.toString(16)}`);
+  return `${ip} ${field} & ${addressOf(255)} ${operator} { ${hosts.map(addressOf).join(', ')} }`;
+}
+
+const acceptHosts = (field: 'saddr' | 'daddr', hosts: readonly number[]): string =>
+  hosts.length === 0 ? '' : FAMILIES.map((ip) => `${hostMatch(ip, field, '==', hosts)} accept`).join('; ');
 
 /** Returns the chains that pause and count data, and the chain `within` for packets between the service's containers. */
 function countingOf(others: readonly number[]): string {
-  const crossings = [
-    `${hostMatch('saddr', '==', others)} ${hostMatch('daddr', '!=', others)} jump with_others`,
-    `${hostMatch('saddr', '!=', others)} ${hostMatch('daddr', '==', others)} jump with_others`,
-  ];
+  const crossings = FAMILIES.flatMap((ip) => [
+    `${hostMatch(ip, 'saddr', '==', others)} ${hostMatch(ip, 'daddr', '!=', others)} jump with_others`,
+    `${hostMatch(ip, 'saddr', '!=', others)} ${hostMatch(ip, 'daddr', '==', others)} jump with_others`,
+  ]);
   const acceptWithoutData = 'meta l4proto { 1, 2, 58 } accept; tcp flags & psh == 0 accept';
   return `counter exchanged { }
   counter with_others { }
@@ -82,13 +102,16 @@ const bridgePauseOf = (
   table: string,
   gateway: string | undefined,
   others: readonly number[],
+  prefix6 = '',
 ): string => `table ${table} {
   set subnets { type ipv4_addr; flags interval; ${gateway === undefined ? '' : `elements = { ${gateway.replace(/\d+$/, '0/24')} };`} }
+  set subnets6 { type ipv6_addr; flags interval; ${prefix6 === '' ? '' : `elements = { ${prefix6}/64 };`} }
   ${countingOf(others)}
   chain forward {
     type filter hook forward priority 10
     meta pkttype { broadcast, multicast } accept
     ip saddr @subnets ip daddr @subnets jump within
+    ip6 saddr @subnets6 ip6 daddr @subnets6 jump within
   }
 }
 `;
@@ -104,15 +127,16 @@ const pauseOf = (
 ): string => `${removalOf(table)}table ${table} {
   set bridges { type ifname; ${bridge === '' ? '' : `elements = { "${bridge}" };`} }
   ${countingOf(others)}
+  chain lookups { ${ACCEPT_LOOKUPS}; }
   chain sent {
-    ${others.length === 0 ? '' : `${hostMatch('saddr', '==', others)} accept`}
+    ${acceptHosts('saddr', others)}
     meta pkttype != host accept
-    meta l4proto { 6, 17 } th dport ${LOOKUP_PORTS} accept
+    ct direction original jump lookups
     jump data
   }
   chain received {
-    ${others.length === 0 ? '' : `${hostMatch('daddr', '==', others)} accept`}
-    meta l4proto { 6, 17 } th sport ${LOOKUP_PORTS} ct direction reply accept
+    ${acceptHosts('daddr', others)}
+    ct direction reply jump lookups
     jump data
   }
   chain forward {
@@ -135,7 +159,9 @@ const pauseOf = (
 /** Returns all rules that pause a service's traffic. `others` has the last bytes of the addresses outside the group. */
 export const pauseRulesOf = (service: string, folder: Pick<ServiceFolder, 'read'>, others: readonly number[]): string =>
   pauseOf(trafficTableOf(service), folder.read('bridge') ?? '', others) +
-  (others.length === 0 ? '' : bridgePauseOf(bridgeTrafficTableOf(service), folder.read('gateway'), others));
+  (others.length === 0
+    ? ''
+    : bridgePauseOf(bridgeTrafficTableOf(service), folder.read('gateway'), others, folder.read('prefix6')));
 
 /** The added rules count the clients that come through this node's proxy or relay, or from one of its programs. */
 const resumptionOf = (table: string): string => `flush chain ${table} paused

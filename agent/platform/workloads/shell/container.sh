@@ -7,6 +7,8 @@ number=$HOST_NUMBER
 gateway=
 if [ -s gateway ]; then read -r gateway <./gateway; fi
 subnet=${gateway%.*}
+prefix6=
+if [ -s prefix6 ]; then read -r prefix6 <./prefix6; fi
 
 # is_podman PATTERN: whether its version matches.
 is_podman() {
@@ -59,6 +61,7 @@ create_like_docker() {
   if gets_unwanted_term; then set -- --unsetenv=TERM "$@"; fi
   if [ -n "$HOST_NUMBER" ]; then
     read -r network <./network
+    if [ -n "$prefix6" ]; then set -- --ip6="$prefix6$(printf %x "$number")" "$@"; fi
     set -- --network="$network" --ip="$subnet.$number" --mac-address="$(printf 02:42:00:00:00:%02x "$number")" "$@"
   fi
   # The file applies on top of the node's settings, or before Podman 4.6 in their place.
@@ -200,6 +203,7 @@ on_created() {
   # The container must not run without its isolation.
   join_bridge "$pid" || exit 1
   connect "$pid"
+  add_addresses "$pid" || exit 1
   exit 0
 }
 
@@ -242,6 +246,7 @@ on_exited() {
   release_mounts
   forget_secrets
   remove_zone
+  leave_relay
   if [ ! -e "$NAME.pid" ]; then
     remove || true
   elif [ ! -e "$NAME.stopped" ] && ! is_stopped; then

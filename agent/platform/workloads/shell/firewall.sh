@@ -24,6 +24,10 @@ addresses_of() {
 print_rules() {
   echo "define own_bridge = \"$bridge\""
   echo "define own_gateway = $gateway"
+  if [ -s prefix6 ] && read -r prefix6 <./prefix6 && [ -n "$prefix6" ]; then
+    echo "define own_subnet6 = $prefix6/64"
+    echo "define own_gateway6 = ${prefix6}1"
+  fi
   for number in $(echo "$rules" | grep -o '[$]container_[0-9]*' | cut -d _ -f 2 | sort -u); do
     echo "define container_$number = { $(addresses_of "$number") }"
   done

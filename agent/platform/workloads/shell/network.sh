@@ -115,14 +115,19 @@ find_network() {
   fi
 }
 
+describe_network() { cat "$NETWORKS_FOLDER/$network.json" || podman network inspect "$network"; }
+
+# Prints the network's IPv6 addresses without their last group, as in `fd01:2:3:4::`. Prints nothing without IPv6.
+find_prefix6() { describe_network | sed -n 's/.*"gateway": *"\([0-9a-f:]*::\)1".*/\1/p'; }
+
 # Prints the first value of this key in the network's JSON.
 network_field() {
-  description=$(cat "$NETWORKS_FOLDER/$network.json" || podman network inspect "$network") || return
+  description=$(describe_network) || return
   rest=${description#*\""$1"\":*\"}
   [ "$rest" != "$description" ] && echo "${rest%%\"*}"
 }
 
-# Writes the files `network`, `bridge` and, last, `gateway`. A new network gets a new name, because Podman keeps the
+# Writes the files `network`, `bridge`, `prefix6` and, last, `gateway`. A new network gets a new name, because Podman keeps the
 # addresses of killed containers reserved under the old name.
 create_network() {
   move_dns_port
@@ -130,14 +135,23 @@ create_network() {
   lacks_nft=true
   if command -v nft; then lacks_nft=false; fi
   network=$(find_network)
+  had_ipv6=false
+  if [ -n "$network" ] && [ -n "$(find_prefix6)" ]; then had_ipv6=true; fi
+  if [ -n "$network" ] && [ $had_ipv6 != "$HAS_IPV6" ]; then
+    remove_service
+    network=$(find_network)
+    [ -z "$network" ] || fail 'its network cannot be replaced'
+  fi
   if [ -z "$network" ]; then
     network=robonet-$SERVICE.$(cut -c 1-8 /proc/sys/kernel/random/uuid)
-    error=$(podman network create --opt=isolate=$lacks_nft "$network" 2>&1) || fail "its network cannot be created: $error"
+    error=$(podman network create --opt=isolate=$lacks_nft --ipv6="$HAS_IPV6" "$network" 2>&1) ||
+      fail "its network cannot be created: $error"
     # A service's network is removed after its containers, so none of them exists.
     for name in $CONTAINERS; do : >"$name.absent"; done
   fi
   gateway=$(network_field gateway) || fail 'network not found'
   bridge=$(network_field network_interface) || fail 'network not found'
+  prefix6=$(find_prefix6)
   if [ $lacks_nft = false ]; then
     error=$(isolate 2>&1) || fail "its network cannot be isolated: $error"
     # During an update, that table pauses the network's outside traffic.
@@ -146,6 +160,9 @@ create_network() {
     fi
     if nft "list set $BRIDGE_TRAFFIC_TABLE subnets"; then
       error=$(nft "add element $BRIDGE_TRAFFIC_TABLE subnets { ${gateway%.*}.0/24 }" 2>&1) || fail "its traffic cannot be paused: $error"
+    fi
+    if [ -n "$prefix6" ] && nft "list set $BRIDGE_TRAFFIC_TABLE subnets6"; then
+      error=$(nft "add element $BRIDGE_TRAFFIC_TABLE subnets6 { $prefix6/64 }" 2>&1) || fail "its traffic cannot be paused: $error"
     fi
     allow_own_network
     if ! error=$(allow_forwarding 2>&1) && iptables -w -S FORWARD | grep -e '-P FORWARD DROP'; then
@@ -157,6 +174,7 @@ create_network() {
   fi
   echo "$network" >network
   echo "$bridge" >bridge
+  echo "$prefix6" >prefix6
   echo "$gateway" >gateway
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # A container's names and routes. container-names.ts, container-ports.ts and container-udp.ts define the variables and
 # `print_hosts`.
-# shellcheck disable=SC2154 # container.sh sets `gateway` and `number`
+# shellcheck disable=SC2154 # container.sh sets `gateway`, `subnet`, `prefix6` and `number`
 
 # overwrite FILE SOURCE: in place, because the file is mounted, and without emptying it, because it is in use.
 overwrite() {
@@ -96,10 +96,10 @@ join_bridge() {
 load_rules() {
   target=$1
   shift
-  sed "s/@node/$gateway/" "$@" | nsenter --target="$target" --net nft -f /dev/stdin
+  sed "s/@node/$gateway/; s/@subnet/$subnet/g; s/@prefix/$prefix6/g" "$@" | nsenter --target="$target" --net nft -f /dev/stdin
 }
 
-# A kernel may lack conntrack zones.
+# A kernel may lack conntrack zones, or the match for sockets.
 route_peers() { load_rules "$1" peers.nft peers.zones || load_rules "$1" peers.nft; }
 
 # add_peers PID: sets `is_routed` if the container has the rules.
@@ -135,6 +135,14 @@ connect() {
   echo "$1" >"$NAME.init"
   write_resolv "$nameserver"
   add_zone
+  join_relay "$1"
+}
+
+# add_addresses PID: runs after `connect`. A one-off container does not get the addresses of its original.
+add_addresses() {
+  commands=$(print_address_commands)
+  [ -n "$commands" ] && is_own "$1" || return 0
+  $is_routed && echo "$commands" | nsenter --target="$1" --net ip -batch -
 }
 
 renew_peers() {
@@ -172,3 +180,26 @@ guard_ports() {
 }
 
 unguard_ports() { [ -z "$PORT_GUARDS" ] || remove_chain "ports_$number"; }
+
+# join_relay PID: applies the routes to other nodes' ports to a container in the host's network. Its packets differ
+# from those of the node's programs only by their cgroup, which nft looks up when it loads the rule.
+join_relay() {
+  [ "$NETWORK_MODE" = host ] || return 0
+  cgroup=$(sed -n "s|^0::/\(.*$UNIT\).*|\1|p" "/proc/$1/cgroup")
+  level=$(echo "$cgroup" | tr / '\n' | wc -l)
+  # Beside cgroup version 1, version 2 is mounted in a folder of its own.
+  if [ -d /sys/fs/cgroup/unified ]; then cgroup=unified/$cgroup; fi
+  own="socket cgroupv2 level $level \"$cgroup\""
+  leave_relay
+  nft "table $TABLE {
+    chain node_zones { }
+    chain node_routes { }
+    chain host_zones_$PORT_GROUP { type filter hook output priority -300; $own jump node_zones; }
+    chain host_routes_$PORT_GROUP { type nat hook output priority -101; $own jump node_routes; }
+  }"
+}
+
+leave_relay() {
+  [ "$NETWORK_MODE" = host ] || return 0
+  for kind in zones routes; do remove_chain "host_${kind}_$PORT_GROUP"; done
+}

@@ -148,7 +148,7 @@ export class FakeServiceManager<Running extends Program> {
       build: () => Promise.reject(new Error('a simulated machine builds no images')),
       clearBuildCache: () => Promise.resolve(),
       setNetwork: () => Promise.resolve(),
-      namesAt: () => Promise.resolve([]),
+      guardsRelay: () => Promise.resolve(false),
       dockerNeighbours: () => Promise.resolve([]),
       followNameServers: () => Promise.resolve(),
       upgradeRunning: () => Promise.resolve(),

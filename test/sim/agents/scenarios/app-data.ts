@@ -123,6 +123,27 @@ export const scenarios: Record<string, Scenario> = {
     await world.must(`app up ${withVolume({ external: true })}`);
   },
 
+  async 'a renamed app stays on the network that another has joined'(world) {
+    await Owner.setUp(world, 2, 0);
+    const joining = { networks: { default: { name: 'db_default', external: true } } };
+    await world.must(`app up ${project('db')} --yes`);
+    await world.must(`app up ${project('blog', {}, {}, joining)} --yes`);
+    await world.must('app rename db store');
+    const planOfGuest = () => world.must(`app up ${project('guest', {}, {}, joining)} --dry-run --json`);
+    assert.match(await planOfGuest(), /shares the network db_default with blog, store/);
+    await world.must(`app up ${project('store', { environment: { RELEASE: '2' } })} --yes`);
+    assert.match(await planOfGuest(), /shares the network db_default with blog, store/);
+  },
+
+  async "the first deployment with a route in Traefik's labels asks, and a later one does not"(world) {
+    await Owner.setUp(world, 1, 0);
+    const flows = (release) =>
+      project('flows', { ports: ['8101:8080'], labels: ['traefik.enable=true'], environment: { RELEASE: release } });
+    assert.match(await refusalOf(world, `app up ${flows('1')}`), /the route to web is lost/);
+    await world.must(`app up ${flows('1')} --yes`);
+    await world.must(`app up ${flows('2')}`);
+  },
+
   async 'a renamed app keeps its data, private values, history, node and backups'(world) {
     await Owner.setUp(world, 3, 0);
     const notes = (release) =>

@@ -35,6 +35,7 @@ import { withPlannedFiles } from './imported-files.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { noteKeptVariables } from './kept-values.ts';
 import { nodeToName, noteCopiedImages } from './move-in.ts';
+import { askAboutLosses, refuseLanAddresses } from './network-checks.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import { earlierSourceOf } from './earlier-source.ts';
@@ -170,6 +171,8 @@ export async function composeSpec(
   const translation = translatePrivately(draft, source, volumes);
   const asked = withUsableMode(draft, translation);
   const { naming } = translation.app;
+  refuseLanAddresses(asked.containers);
+  await askAboutLosses(draft, source, translation.app.losses);
   const fromFile = withoutBoundPage(
     naming,
     withLoopbackPort(draft, naming, withDockerVolumes(draft, asked, volumes.names, translation.app.volumesFrom)),

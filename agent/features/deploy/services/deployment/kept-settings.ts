@@ -16,6 +16,7 @@ import {
   type Overrides,
 } from '../records/overrides.ts';
 import type { Draft } from './draft.ts';
+import { withKeptNetworks } from './kept-networks.ts';
 
 /** The words by which `service update --unset` knows a setting, where they differ from its key. */
 const OPTION_NAMES: Readonly<Record<string, string>> = {
@@ -84,7 +85,10 @@ export async function withKeptSettings<Spec extends ServiceSpec>(
   if (kept.length > 0)
     draft.effects.push({ kind: 'kept-setting', level: 'notice', subject: name, text: describeKept(name, kept, spec) });
   const keepsNodes = kept.some(({ key }) => key === 'on');
-  return withContainerSettings({ ...spec, on: keepsNodes ? spec.on : file.on }, file, last);
+  const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : { name: key, spec: value.spec }));
+  const containers = spec.containers && withKeptNetworks(name, spec.containers, last.containers, others);
+  const merged = { ...spec, ...(containers && { containers }), on: keepsNodes ? spec.on : file.on };
+  return withContainerSettings(merged, file, last);
 }
 
 /** Returns the definition that a signed `apply` last gave to a service, if its history still has that. */

@@ -16,6 +16,7 @@ import { wholeSource } from '../records/stored-source.ts';
 import { carrySource } from './compose.ts';
 import { lastSpecOf } from './data-effects.ts';
 import type { Draft, StepContext, Succession } from './draft.ts';
+import { withNetworksAfterRenaming } from './kept-networks.ts';
 import { conflict } from './registry.ts';
 
 /** The most secrets that one transaction can delete. */
@@ -31,7 +32,12 @@ export async function renamedSpec(draft: Draft, from: string): Promise<ServiceSp
   if (earlier?.containers === undefined) throw refused(`no app is called ${from}`, advise`Run ${listing('app list')}.`);
   await checkRenaming(draft, from, earlier);
 
-  const rename = await planSecret(draft, from, earlier);
+  const withSecret = await planSecret(draft, from, earlier);
+  const otherApps = records.all().flatMap(({ key, value }) => (key === from ? [] : { name: key, spec: value.spec }));
+  const rename = (version: ServiceSpec): ServiceSpec => ({
+    ...withSecret(version),
+    containers: version.containers && withNetworksAfterRenaming(from, name, version.containers, otherApps),
+  });
   const successionWith = (others: Transaction): Succession => successionOf(draft, from, rename, others);
   draft.succession = successionWith({ writes: [] });
   const { overrides } = records.deploymentsOf(from);

@@ -16,7 +16,7 @@ export function sharedNetworks(
     const others = neighboursOf(own, all).filter((other) => joinedBy(other).includes(network));
     if (added.length === 0 || others.length === 0) return [];
     const title = spelt.find((each) => networkKey(each) === network) ?? network;
-    const text = `${name} shares the network ${title} with ${others.map((other) => other.name).join(', ')}. Their containers on it reach every TCP port of ${added.join(', ')}.`;
+    const text = `${name} shares the network ${title} with ${others.map((other) => other.name).join(', ')}. Their containers on it reach every port of ${added.join(', ')}.`;
     return [{ kind: 'port', level: 'notice', subject: name, text }];
   });
 }

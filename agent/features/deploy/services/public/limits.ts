@@ -42,10 +42,18 @@ export const SERVICE_LIMITS = {
   restartMs: 2 * SECOND,
   /** How long a process must stay up to count as healthy. */
   minUptimeMs: 2 * SECOND,
-  /** The most connections from one node's containers to unpublished ports on another node. */
+  /** The most connections from one node's containers to the apps of another node. Each UDP port in use counts as one. */
   relayedMax: 512,
   /** How long such a connection may be idle before its container is probed. */
   relayKeepAliveMs: 30 * SECOND,
+  /** The most UDP ports of one destination on another node that an app uses at a time; the least recently used gives way. */
+  relayedUdpPortsMax: 128,
+  /** The most client sockets of one app that get replies from one such port; the least recently used gives way. */
+  relayedUdpFlowsMax: 512,
+  /** How long such a client gets replies after the last datagram in either direction. */
+  relayedUdpIdleMs: 3 * MINUTE,
+  /** The bytes that may wait for one such port, in each direction; further datagrams are dropped. */
+  relayedUdpQueueBytes: 256 * 1024,
   /** How long a connection that another node has declined is reported, unless a later one succeeds. */
   relayProblemMs: 10 * MINUTE,
   /** Time between health checks. */

@@ -41,5 +41,6 @@ test('an alias applies only on its network', () => {
   const networks = { proxy: { aliases: ['public', 'both'] }, default: { aliases: ['private', 'both'] } };
   const { web } = read('shop', { web: { networks, container_name: 'till' } }, { proxy: { external: true } }).spec
     .containers;
-  expect(namesOn(['proxy'], 'shop', 'web', web).sort()).toEqual(['both', 'public', 'shop-web-1', 'till', 'web']);
+  const names = ['web', 'shop-web-1', 'till', 'public', 'both'];
+  expect(namesOn(['proxy'], 'shop', 'web', web)).toEqual([...names, ...names.map((name) => `${name}.proxy`)]);
 });

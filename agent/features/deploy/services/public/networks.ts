@@ -1,5 +1,5 @@
 /** Which containers are on a network together, within a service and between services. Pure. */
-import { namesOf } from '#agent/platform/workloads/container-arguments.ts';
+import { namesOf, qualifiedNamesOf } from '#agent/platform/workloads/container-arguments.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceNetwork } from '#agent/platform/workloads/containers.ts';
 import type { ServiceSpec } from './spec.ts';
@@ -38,12 +38,14 @@ export function neighboursOf<Other extends NamedService>(own: NamedService, all:
   return all.filter((other) => other.name !== own.name && joinedBy(other).some((network) => joined.has(network)));
 }
 
-/** Returns the names that a container has on any of these networks. */
+/** Returns the names that a container has on any of these networks. Those in the form NAME.NETWORK come last. */
 export function namesOn(networks: readonly string[], service: string, name: string, spec: ContainerSpec): string[] {
+  const isShared = (network: string): boolean => networks.includes(networkKey(network));
   const scopes = new Map(Object.entries(spec.aliasNetworks ?? {}));
-  return namesOf(service, name, spec).filter(
-    (alias) => scopes.get(alias)?.some((network) => networks.includes(networkKey(network))) ?? true,
-  );
+  return [
+    ...namesOf(service, name, spec).filter((alias) => scopes.get(alias)?.some(isShared) ?? true),
+    ...qualifiedNamesOf(service, name, { ...spec, networks: spec.networks?.filter(isShared) }),
+  ];
 }
 
 /**
@@ -71,6 +73,8 @@ export function isolationOf(
     internal: members
       .filter(({ networks }) => networks.every((each) => declared.includes(each)))
       .map(({ name }) => name),
-    ownNames: containers.flatMap(([name, each]) => (each.network === undefined ? namesOf(own.name, name, each) : [])),
+    ownNames: containers.flatMap(([name, each]) =>
+      each.network === undefined ? [...namesOf(own.name, name, each), ...qualifiedNamesOf(own.name, name, each)] : [],
+    ),
   };
 }

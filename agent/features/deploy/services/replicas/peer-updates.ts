@@ -1,14 +1,18 @@
 /** Keeps the names of other services and the name servers current in this node's containers, in one pass for all of them. */
+import { isIPv4 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
+import type { Publication } from '#agent/features/deploy/ingress/public/publication.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { DockerNeighbour, ServiceNetwork } from '#agent/platform/workloads/containers.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { presenceOn } from '../cluster/presence.ts';
 import { addsOnlyPublishedNames, peersOf, type PlacedService } from './peers.ts';
+import { LingeringPorts, openPortsOf, type RemotePorts } from './published-ports.ts';
 import type { Relay } from './relay.ts';
 import { isolationOf, joinedBy, neighboursOf } from '../public/networks.ts';
-import type { Assignment } from '../records/records.ts';
+import type { Assignment, Placement } from '../records/records.ts';
 
 /**
  * After a pass, newly published names wait for this many times the pass's duration, because each new app's name changes
@@ -31,6 +35,7 @@ interface Directory {
   readonly published: Parameters<typeof peersOf>[1];
   readonly others: readonly PlacedService[];
   readonly lanAddress: string | undefined;
+  readonly remotePorts: readonly RemotePorts[];
 }
 
 export class PeerUpdates {
@@ -38,6 +43,7 @@ export class PeerUpdates {
   readonly #relay: Relay;
   /** The services that have containers on this node, by name. */
   readonly #running = new Map<string, Running>();
+  readonly #lingering = new LingeringPorts();
   #pausedUntil = -Infinity;
   /** The last directory. It is replaced only when its content changes, so it can be compared by identity. */
   #directory: Directory | undefined;
@@ -106,15 +112,17 @@ export class PeerUpdates {
     directory: Directory,
     inDocker: readonly DockerNeighbour[],
   ): Promise<ServiceNetwork> {
-    const { published, others, lanAddress } = directory;
+    const { published, others, lanAddress, remotePorts } = directory;
     const peers = peersOf(own, published, others, lanAddress, inDocker);
-    const relay = await this.#relay.serve(own.name, peers);
+    const routes = await this.#relay.serve(own.name, peers, remotePorts);
     const isShared = inDocker.length > 0 || neighboursOf(own, others).length > 0;
-    return { peers, relay, isShared, ...isolationOf(own, others) };
+    return { ...routes, isShared, ...isolationOf(own, others) };
   }
 
   async #currentDirectory(): Promise<Directory> {
-    const directory = await withAddresses(this.#parts, directoryOf(this.#parts));
+    const present = directoryOf(this.#parts);
+    const remotePorts = this.#lingering.update(present.remotePorts, this.#parts.platform.clock.mono());
+    const directory = await withAddresses(this.#parts, { ...present, remotePorts });
     if (this.#directory !== undefined && isDeepStrictEqual(directory, this.#directory)) return this.#directory;
     this.#directory = directory;
     this.#changedAt = this.#parts.platform.clock.mono();
@@ -156,16 +164,14 @@ function directoryOf(parts: Parts): Directory {
   const { platform, records, nodes, permissions, publisher } = parts;
   const hosts = publisher.hosts();
   const hostsByService = Map.groupBy(hosts, ({ service }) => service);
+  const publications = new Map(publisher.publications().map((each) => [each.service, each]));
   const rank = (name: string): number => Number(!permissions.isProtected(name));
   const others = records
     .all()
     .toSorted((a, b) => rank(a.key) - rank(b.key) || a.created - b.created)
     .map(({ key: name, value }): PlacedService => {
-      const { replicas, versions } = records.placementOf(name);
-      const replica =
-        replicas.find(({ node }) => nodes.find(node)?.self) ??
-        replicas.find(({ node }) => nodes.isOnline(node)) ??
-        replicas[0];
+      const { versions } = records.placementOf(name);
+      const replica = nearestReplica(parts, name, value.spec.mode === 'global', publications.get(name));
       const node = replica && nodes.find(replica.node);
       const ofLink = node?.self === false ? node.address?.replace(/:\d+$/, '') : undefined;
       // The members' link may use IPv6, which the containers lack.
@@ -186,5 +192,41 @@ function directoryOf(parts: Parts): Directory {
     service,
     address: address ?? addresses.get(service),
   }));
-  return { published, others, lanAddress: lansOf()[0]?.address };
+  const remotePorts = others.flatMap((other) => remotePortsOf(parts, other, publications.get(other.name)));
+  return { published, others, lanAddress: lansOf()[0]?.address, remotePorts };
+}
+
+/** Prefers a healthy replica, then this node's, then one that is online. A global service means this node's anyway. */
+function nearestReplica(
+  { nodes }: Parts,
+  name: string,
+  isGlobal: boolean,
+  publication: Publication | undefined,
+): Placement['replicas'][number] | undefined {
+  const replicas = nodes.replicasOf(name);
+  const own = replicas.find(({ node }) => nodes.find(node)?.self);
+  if (own !== undefined && isGlobal) return own;
+  const healthy = replicas.filter(({ node }) =>
+    publication?.backends.some((backend) => backend.node === node && backend.state === 'healthy'),
+  );
+  if (healthy.length > 0) return healthy.find((each) => each === own) ?? healthy[0];
+  return own ?? replicas.find(({ node }) => nodes.isOnline(node)) ?? replicas[0];
+}
+
+/** Returns a service's ports at the address that its names lead to, and at its floating address, if that is another node. */
+function remotePortsOf(
+  { platform, nodes, records }: Parts,
+  { name: service, spec, address, node }: PlacedService,
+  publication: Publication | undefined,
+): readonly RemotePorts[] {
+  // The link of a remote device has the address of a router.
+  if (node === undefined || isRemote(nodes.find(node)) || isRemote(platform.members.self())) return [];
+  const backend = publication?.backends.find((each) => each.node === node);
+  // A version does not include `publish`.
+  const { publish } = records.definitions.local.get(service)?.value.spec ?? {};
+  return openPortsOf(service, { ...spec, publish }, backend).flatMap(({ bound, ...ports }) =>
+    (bound === undefined ? [address, publication?.address] : [bound])
+      .filter((each): each is string => isIPv4(each ?? ''))
+      .map((each) => ({ ...ports, address: each, service, node, isFloating: each === publication?.address })),
+  );
 }

@@ -7,10 +7,24 @@ const app = (name, containers) => ({ name, address: '192.0.2.1', spec: { env: {}
 const own = app('wiki', { web: { networks: ['home', 'my_db_default'] } });
 const namesFrom = (...others) => peersOf(own, [], [own, ...others]).flatMap(({ names }) => names);
 
-test("another project's default network leads to its published ports", () => {
-  expect(peersOf(own, [], [app('my-db', { db: { ports } })])).toMatchObject([
-    { names: ['db', 'my-db-db-1'], address: '192.0.2.1', ports },
-  ]);
+test("a container on another project's default network is a peer, also under SERVICE.NETWORK", () => {
+  const [{ names }] = peersOf(own, [], [app('my-db', { db: { ports } })]);
+  expect(names).toEqual(expect.arrayContaining(['db', 'my-db-db-1', 'db.my_db_default', 'my-db-db-1.my_db_default']));
+});
+
+test("SERVICE.NETWORK means another app's container if the app's own container of that name is not on the network", () => {
+  const client = app('wiki', { web: { networks: ['home', 'wiki_default'] }, db: {} });
+  const [{ names }] = peersOf(client, [], [app('other', { db: { networks: ['home', 'office'] } })]);
+  expect(names).toEqual(['other-db-1', 'db.home', 'other-db-1.home']);
+});
+
+test.each([
+  ['another node', { node: 'b' }],
+  ['this node, while its name still leads to another', { node: undefined }],
+])("no rule sends a peer's published port over the LAN when it runs on %s", (_case, location) => {
+  const peers = peersOf(own, [], [{ ...app('other', { db: { networks: ['home'], ports } }), ...location }]);
+  const files = peerFiles(routesOf(peers), [{ name: 'web', hostNumber: 2 }]);
+  expect(atob(files.find(({ path }) => path === 'peers.nft').content)).not.toMatch(/dport.*192\.0\.2\.1/);
 });
 
 test.each([{ ports }, { networks: ['office'] }, { network: 'host' }])('the container %j is no peer', (db) =>
@@ -33,7 +47,11 @@ test('an app that joins a network cannot take a name that is in use', () => {
   const first = app('first', { db: { networks: ['home'], ports } });
   const late = app('late', { db: { networks: ['home'], ports, aliases: ['WEB', 'localhost', 'db.lan', 'a.local'] } });
   const peers = peersOf(own, [{ host: 'a.local' }], [own, first, late]);
-  expect(peers.map(({ names }) => names)).toEqual([['a.local'], ['db', 'first-db-1'], ['late-db-1', 'db.lan']]);
+  expect(peers.map(({ names }) => names.filter((name) => !name.endsWith('.home')))).toEqual([
+    ['a.local'],
+    ['db', 'first-db-1'],
+    ['late-db-1', 'db.lan'],
+  ]);
 });
 
 test('a container keeps its names and its virtual address while it moves in from Docker', () => {
@@ -45,8 +63,8 @@ test('a container keeps its names and its virtual address while it moves in from
     peersOf(own, [], [], undefined, [inDocker(undefined)]),
     peersOf(own, [], [moved], undefined, [inDocker(undefined)]),
   ].map((peers) => routesOf(peers));
-  for (const routes of stages)
-    expect(routes).toMatchObject([{ names: ['db', 'my-db-db-1', 'pg'], virtual: stages[0][0].virtual }]);
+  const names = ['db', 'my-db-db-1', 'pg', 'db.home', 'my-db-db-1.home', 'pg.home'];
+  for (const routes of stages) expect(routes).toMatchObject([{ names, virtual: stages[0][0].virtual }]);
   expect(stages.map(([{ shared }]) => shared.dockerAddress)).toEqual([
     '172.18.0.2',
     '172.18.0.2',
@@ -83,6 +101,7 @@ describe('the names of a global app', () => {
   const lidar = (here, port = ports[0]) => ({
     ...app('sensors', { lidar: { networks: ['home'], ports: [port] } }),
     here,
+    node: 'b',
   });
   const published = [{ host: 'sensors.local', service: 'sensors', address: '192.0.2.1' }];
   const routes = (mode, other) =>

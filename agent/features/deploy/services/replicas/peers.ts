@@ -1,7 +1,7 @@
 /** The names under which the containers of a service reach other services. Pure. */
 import { appName } from '../public/compose/translation/app-name.ts';
 import { effectiveContainers } from '../public/containers.ts';
-import { composeName, namesOf } from '#agent/platform/workloads/container-arguments.ts';
+import { composeName, namesOf, qualifiedNamesOf } from '#agent/platform/workloads/container-arguments.ts';
 import { isLoopback, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import type { DockerNeighbour, Peer } from '#agent/platform/workloads/containers.ts';
 import type { Presence } from '../cluster/presence.ts';
@@ -90,14 +90,19 @@ export function peersOf(
         ({ host, container: own, count = 1, protocol = 'tcp', address: bound }) =>
           host === undefined || isLoopback(bound) ? [] : { protocol, container: own, host, count },
       );
+      const fixedAddresses = (each.addresses ?? [])
+        .filter(({ network, isAssigned }) => isAssigned !== true && joined.includes(networkKey(network)))
+        .map(({ address }) => address);
       const shared = {
         service: other.name,
         id: composeName(other.name, container),
         container,
         clients,
+        ...(fixedAddresses.length > 0 && { fixedAddresses }),
         ...locate(other, container),
       };
-      return [{ names, ports, shared, ...routeTo(other, other.address) }];
+      // Without the relay, nothing may lead to another node.
+      return [{ names, ports, shared, ...routeTo(other, shared.isRelayed === true ? other.address : undefined) }];
     }),
   );
   const leftInDocker = inDocker.flatMap(({ project, container, names, networks, address }): RoutedPeer[] => {
@@ -109,10 +114,13 @@ export function peersOf(
     const id = app === '' ? container : composeName(app, container);
     const location = address === undefined ? {} : { dockerAddress: address, isRelayed: true };
     const shared = { service: app, id, container, clients, ...location };
-    return [{ names: [...new Set([container, id, ...names])], address: undefined, ports: [], shared }];
+    const plain = [...new Set([container, id, ...names])];
+    const qualified = networks.flatMap((network) => plain.map((name) => `${name}.${network}`));
+    return [{ names: [...plain, ...qualified], address: undefined, ports: [], shared }];
   });
   const own = Object.entries(containers).flatMap(([name, each]) => [
     ...namesOf(service, name, each),
+    ...qualifiedNamesOf(service, name, each),
     ...Object.keys(each.extraHosts ?? {}),
   ]);
   const taken = new Set(['localhost', ...own].map((name) => name.toLowerCase()));

@@ -1,34 +1,100 @@
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
 import { bind } from '#agent/platform/workloads/ports.ts';
-import { connectForRelay, Relay } from './relay.ts';
+import { SPEC_FORMAT } from '../public/spec.ts';
+import { LingeringPorts } from './published-ports.ts';
+import { Relay } from './relay.ts';
+import { frameOf, FrameReader } from './relay-datagrams.ts';
+import { connectForRelay } from './relay-target.ts';
 
 const placed = (node, containers) => ({ replicas: [{ node, version: '1' }], versions: { 1: { containers } } });
 const PLACEMENTS = {
   proxy: placed('a', { nginx: { networks: ['web'] } }),
   stranger: placed('a', { main: {} }),
-  wiki: placed('b', { web: { networks: ['web', 'back'] }, db: { networks: ['back'] } }),
+  wiki: placed('b', {
+    web: {
+      networks: ['web', 'back'],
+      ports: [
+        { host: 8_000, container: 80 },
+        { host: 514, container: 514, protocol: 'udp', address: '192.0.2.2' },
+      ],
+    },
+    db: { networks: ['back'], ports: [{ host: 5_432, container: 5_432, address: '127.0.0.1' }] },
+  }),
 };
-const serverParts = {
-  records: { placementOf: (name) => PLACEMENTS[name] ?? { replicas: [], versions: {} } },
-  platform: {
-    members: { self: () => ({ aid: 'b' }) },
-    workloads: { containers: { addressOf: async () => '127.0.0.1' } },
-  },
-};
+const placementOf = (name) => PLACEMENTS[name] ?? { replicas: [], versions: {} };
+const partsOfServer = (addressOf = async () => '127.0.0.1') => ({
+  records: { placementOf, definitions: { local: new Map() } },
+  nodes: { replicasOf: (name) => placementOf(name).replicas },
+  platform: { members: { self: () => ({ aid: 'b' }) }, workloads: { containers: { addressOf } } },
+});
 const request = { client: 'proxy', name: 'wiki', container: 'web', port: 1 };
 
 test.each([
   ['a container on another network', 'a', { container: 'db' }],
   ['a client on no shared network', 'a', { client: 'stranger' }],
+  ['a client on no shared network that sends UDP', 'a', { client: 'stranger', protocol: 'udp' }],
   ['a node that does not run the client', 'c', {}],
   ['a container that does not exist', 'a', { container: 'constructor' }],
 ])('a connection is refused for %s', (_case, from, change) =>
-  expect(connectForRelay(serverParts, from, { ...request, ...change })).rejects.toThrow('runs no container'),
+  expect(connectForRelay(partsOfServer(), from, { ...request, ...change })).rejects.toThrow('runs no container'),
 );
+
+describe('a port of the node', () => {
+  // UDP sends nothing before its first datagram.
+  const open = (from, port, protocol) =>
+    connectForRelay(partsOfServer(), from, { client: 'stranger', name: 'wiki', port, protocol });
+
+  test.each([
+    ['is not published', 'a', 22, 'tcp'],
+    ['is published only on loopback', 'a', 5_432, 'tcp'],
+    ['is published with the other protocol', 'a', 8_000, 'udp'],
+  ])('is refused if it %s', (_case, ...words) => expect(open(...words)).rejects.toThrow('does not publish'));
+
+  test('is open only to a node that runs the client', async () => {
+    (await open('a', 514, 'udp')).destroy();
+    await expect(open('c', 514, 'udp')).rejects.toThrow('does not publish');
+  });
+});
+
+test('a UDP stream ends once its container has another address', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const addresses = ['127.0.0.1', '127.0.0.2'];
+  const parts = partsOfServer(async () => addresses.shift());
+  const target = await connectForRelay(parts, 'a', { ...request, protocol: 'udp' });
+  vi.advanceTimersByTime(1_000);
+  target.write(frameOf({ flow: '127.1.1.2', payload: Buffer.from('secret') }));
+  expect(await once(target, 'error')).toMatchObject([{ message: 'wiki has a new address' }]);
+});
+
+test.each([1, 2, 7, 1_000, 100_000])(
+  'datagrams keep their bounds in a stream that arrives in pieces of %i bytes',
+  (size) => {
+    const datagrams = [0, 1, 255, 256, size > 7 ? 65_507 : 300].map((length) => ({
+      flow: `127.0.${length & 255}.2`,
+      payload: Buffer.alloc(length, length),
+    }));
+    const bytes = Buffer.concat(datagrams.map(frameOf));
+    const reader = new FrameReader();
+    const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+      bytes.subarray(at * size, (at + 1) * size),
+    );
+    expect(pieces.flatMap((piece) => reader.read(piece))).toEqual(datagrams);
+  },
+);
+
+test('the ports that a service has left stay closed for a while, except at its floating address', () => {
+  const lingering = new LingeringPorts();
+  const on = (node, address) => ({ first: 514, count: 1, protocol: 'udp', service: 'logs', node, address });
+  lingering.update([on('b', '192.0.2.2'), { ...on('b', '192.0.2.50'), isFloating: true }], 0);
+  expect(lingering.update([on('c', '192.0.2.3')], 5_000)).toEqual([on('c', '192.0.2.3'), on(undefined, '192.0.2.2')]);
+  expect(lingering.update([on('c', '192.0.2.3')], 15_000)).toEqual([on('c', '192.0.2.3')]);
+});
 
 describe('the relay', () => {
   const peerOn = (node, container = 'web') => ({
@@ -36,7 +102,7 @@ describe('the relay', () => {
     shared: { service: 'wiki', container, clients: ['nginx'], isRelayed: true, node },
   });
 
-  /** The backend answers once its client has sent everything. */
+  /** The TCP backend answers once its client has sent everything. The UDP backend answers each datagram. */
   async function start(peer = peerOn('b')) {
     const backend = createServer({ allowHalfOpen: true }, (socket) => {
       let received = '';
@@ -47,27 +113,46 @@ describe('the relay', () => {
       socket.on('error', () => undefined);
     }).listen(0, '127.0.0.1');
     await once(backend, 'listening');
-    const nodes = { isOnline: () => true, nameOf: (node) => node };
+    const udpBackend = await bind({ protocol: 'udp', host: '127.0.0.1', port: 0 });
+    udpBackend.on('message', (bytes, from) => udpBackend.send(`${bytes} from ${from.port}`, from.port, from.address));
+    const udpPort = udpBackend.address().port;
+    const nodes = {
+      isOnline: () => true,
+      nameOf: (node) => node,
+      find: () => ({ incarnation: 1 }),
+      reports: () => async () => ({ specFormat: SPEC_FORMAT }),
+    };
     const open = vi.fn(async function* (_node, _name, input, context) {
-      yield* serveTunnel(await connectForRelay(serverParts, 'a', input), context);
+      yield* serveTunnel(await connectForRelay(partsOfServer(), 'a', input), context);
     });
+    const containers = { guardsRelay: vi.fn(async () => true) };
     const platform = {
       clock: { mono: () => 0 },
       machine: { use: () => ({ open: bind }) },
       streams: { open },
-      workloads: {
-        containers: { namesAt: async (_service, virtual) => (virtual === '198.19.0.7' ? ['web', 'db'] : []) },
-      },
+      workloads: { containers },
     };
     const relay = new Relay({ platform, nodes });
     onTestFinished(() => {
       relay.close();
       backend.close();
+      udpBackend.close();
     });
-    const { port, source } = await relay.serve('proxy', [peer]);
-    const dial = (from = source, to = backend.address().port) =>
-      connect({ host: `127.${to >> 8}.0.7`, port, localAddress: `${from}.${to & 255}`, allowHalfOpen: true });
-    return { relay, dial, nodes, open };
+    const serve = async (served) => (await relay.serve('proxy', [served], [])).peers[0].shared.relay;
+    const ports = await serve(peer);
+    // As after the firewall's translation, a client's own port is that of its destination.
+    const dial = (to = backend.address().port, { tcp } = ports) =>
+      connect({ host: '127.0.0.1', port: tcp, localAddress: '127.1.1.2', localPort: to, allowHalfOpen: true });
+    const udpClient = async (address, { udp } = ports) => {
+      const socket = createSocket('udp4').bind(udpPort, address);
+      onTestFinished(() => void socket.close());
+      await once(socket, 'listening');
+      return async (message) => {
+        socket.send(message, udp, '127.0.0.1');
+        return String((await once(socket, 'message'))[0]);
+      };
+    };
+    return { relay, serve, dial, udpClient, udpPort, nodes, open, containers, backend };
   }
 
   test('carries both directions to their ends', async () => {
@@ -75,24 +160,68 @@ describe('the relay', () => {
     expect(await text(dial().end('hello'))).toBe('got hello');
   });
 
-  test("serves none of the node's own programs", async () => {
-    const { dial, open } = await start();
-    await expect(text(dial('127.0.1'))).rejects.toThrow('ECONNRESET');
+  test('carries the datagrams of several clients in one stream, and gives each its own port and replies', async () => {
+    const { udpClient, open } = await start();
+    const one = await udpClient('127.1.1.2');
+    const two = await udpClient('127.1.2.2');
+    const replies = [...(await Promise.all([one('a'), two('b')])), await one('c')].map((reply) =>
+      reply.split(' from '),
+    );
+    expect(replies.map(([message]) => message)).toEqual(['a', 'b', 'c']);
+    expect(replies.map(([, port]) => port === replies[0][1])).toEqual([true, false, true]);
+    expect(open).toHaveBeenCalledOnce();
+  });
+
+  test('sends datagrams to the new node of a peer that has moved', async () => {
+    const { udpClient, serve, open } = await start();
+    const ask = await udpClient('127.1.1.2');
+    await ask('a');
+    await serve(peerOn('c'));
+    await ask('b');
+    expect(open.mock.calls.map(([node]) => node)).toEqual(['b', 'c']);
+  });
+
+  test("serves nobody before the service's firewall has closed it to the node's programs", async () => {
+    const { dial, open, containers } = await start();
+    containers.guardsRelay.mockResolvedValue(false);
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    expect(open).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    ['is of the previous release', { specFormat: 7 }, 'got hello'],
+    ['does not respond', undefined, 'ECONNRESET'],
+  ])('uses a published port directly only if that agent says so: one that %s', async (_case, report, expected) => {
+    const { relay, dial, nodes, open, backend } = await start();
+    nodes.reports = () => async () => report;
+    const { port } = backend.address();
+    const ports = { first: port, count: 1, protocol: 'tcp', address: '127.0.0.1', service: 'wiki', node: 'b' };
+    const { relayed } = await relay.serve('proxy', [], [ports]);
+    const client = dial(port, relayed[0].relay);
+    expect(await text(report === undefined ? client : client.end('hello')).catch(({ code }) => code)).toBe(expected);
     expect(open).not.toHaveBeenCalled();
   });
 
   test('resets a connection to a closed port, which is no problem of the mesh', async () => {
-    const { dial, relay } = await start();
-    await expect(text(dial(undefined, 1))).rejects.toThrow('ECONNRESET');
+    const { dial, relay, backend } = await start();
+    const { port } = backend.address();
+    await once(backend.close(), 'close');
+    await expect(text(dial(port))).rejects.toThrow('ECONNRESET');
     expect(relay.problems()).toEqual([]);
   });
 
   test('reports a connection that the other node declines, until one succeeds', async () => {
-    const { dial, relay } = await start(peerOn('b', 'db'));
+    const { dial, relay, serve } = await start(peerOn('b', 'db'));
     await expect(text(dial())).rejects.toThrow('ECONNRESET');
     expect(relay.problems()).toMatchObject([{ text: expect.stringContaining('proxy cannot connect to wiki on b') }]);
-    await relay.serve('proxy', [peerOn('b')]);
-    await text(dial().end());
+    await text(dial(undefined, await serve(peerOn('b'))).end());
+    expect(relay.problems()).toEqual([]);
+  });
+
+  test('no longer reports a declined connection once the peer has left that node', async () => {
+    const { dial, relay, serve } = await start(peerOn('b', 'db'));
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    await serve(peerOn('c', 'db'));
     expect(relay.problems()).toEqual([]);
   });
 
@@ -104,11 +233,11 @@ describe('the relay', () => {
   });
 
   test('resets the connections to a failed node once the peer runs on another', async () => {
-    const { dial, relay, nodes, open } = await start();
+    const { dial, relay, serve, nodes, open } = await start();
     const outcome = text(dial());
     await vi.waitFor(() => expect(open).toHaveBeenCalled());
     nodes.isOnline = () => false;
-    await relay.serve('proxy', [peerOn('c')]);
+    await serve(peerOn('c'));
     relay.resetAbandoned();
     await expect(outcome).rejects.toThrow('ECONNRESET');
   });

@@ -1,148 +1,192 @@
 /**
- * Carries TCP connections from this node's containers to those on a shared network that run on other nodes, or
- * still under Docker * (docs/internals/container-networks.md).
+ * Carries the traffic of this node's containers to other nodes' apps over encrypted streams, and to the containers that
+ * Docker still runs (docs/internals/container-networks.md). This is the client's end.
  */
-import { randomInt } from 'node:crypto';
-import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
+import type { Port } from '#agent/features/deploy/ingress/public/publication.ts';
 import { Tunnel } from '#agent/platform/calls/tunnel.ts';
 import type { Problem } from '#agent/platform/feature.ts';
-import { RELAY_SOURCE, type RelayAddress } from '#agent/platform/workloads/containers.ts';
-import { listenersPort } from '#agent/platform/workloads/ports.ts';
+import type { RelayPorts, ServiceNetwork } from '#agent/platform/workloads/containers.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { errors } from '../public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import { membersOf, networksOf } from '../public/networks.ts';
-import type { ServiceSpec } from '../public/spec.ts';
 import type { RoutedPeer } from './peers.ts';
+import { includesPort, type RemotePorts } from './published-ports.ts';
+import { RelayListener } from './relay-listener.ts';
+import { connectTo, type RelayRequest } from './relay-target.ts';
 
-type RelayParts = Pick<Parts, 'platform' | 'records' | 'nodes'>;
+type RelayParts = Pick<Parts, 'platform' | 'nodes'>;
 
-export interface RelayRequest {
-  /** The service of the container that opens the connection. */
-  readonly client: string;
-  readonly name: string;
-  readonly container: string;
-  readonly port: number;
+/** The first `SPEC_FORMAT` whose agents accept UDP and published ports in `services.connect`. */
+const FULL_RELAY_FORMAT = 8;
+
+/** A container on a shared network, or the published ports at one address of another node. */
+type Destination = { readonly peer: RoutedPeer } | { readonly published: readonly RemotePorts[] };
+
+interface Route {
+  readonly listener: Promise<RelayListener>;
+  destination: Destination;
 }
 
-interface Listener {
-  readonly server: Promise<Server>;
-  /** A random source, so that the node's programs cannot use the listener before the firewall closes it to them. */
-  readonly source: RelayAddress['source'];
-  peers: readonly RoutedPeer[];
+/** Where one port of a destination is. */
+interface Hop extends Pick<RelayRequest, 'name' | 'container'> {
+  readonly node: string | undefined;
+  /** How the port is reached without the other node's agent, if it can be. */
+  readonly direct: { readonly host: string; readonly port: number } | undefined;
 }
 
 interface Failure {
   /** The monotonic time of the last failed connection. */
   readonly at: number;
+  readonly node: string;
+  readonly request: RelayRequest;
   readonly problem: Problem;
 }
 
-/** The client's end. Each service with a peer on another node has a listener, to which only its firewall leads. */
 export class Relay {
   readonly #parts: RelayParts;
-  /** By the name of the client service. */
-  readonly #listeners = new Map<string, Listener>();
-  /** The open connections, by the node that they lead to. */
+  /** By the name of the client service, and then by a key of the destination that stays the same through its moves. */
+  readonly #routes = new Map<string, Map<string, Route>>();
+  /** The open streams, by the node that they lead to. */
   readonly #tunnels = new Map<string, Set<Tunnel>>();
   /** By the names of both services. A connection that succeeds removes the entry. */
   readonly #failures = new Map<string, Failure>();
+  /** The `SPEC_FORMAT` of each node's agent, as of one start of that agent. */
+  readonly #formats = new Map<
+    string,
+    { readonly incarnation: unknown; readonly format: Promise<number | undefined> }
+  >();
 
   constructor(parts: RelayParts) {
     this.#parts = parts;
   }
 
-  /** Sets the peers of a service. Returns the address of its listener, or undefined if it needs none. */
-  async serve(service: string, peers: readonly RoutedPeer[]): Promise<RelayAddress | undefined> {
-    if (!peers.some(({ shared }) => shared?.isRelayed === true)) {
-      this.forget(service);
-      return undefined;
-    }
-    const listener = this.#listeners.get(service) ?? { server: this.#listen(service), source: randomSource(), peers };
-    listener.peers = peers;
-    this.#listeners.set(service, listener);
-    try {
-      const { port } = (await listener.server).address() as AddressInfo;
-      return { port, source: listener.source };
-    } catch (error) {
-      this.#listeners.delete(service);
-      throw error;
-    }
+  /** Sets the destinations of a service, and returns them with the ports of their listeners. */
+  async serve(
+    service: string,
+    peers: readonly RoutedPeer[],
+    published: readonly RemotePorts[],
+  ): Promise<Required<Pick<ServiceNetwork, 'peers' | 'relayed'>>> {
+    const routes = this.#routes.getOrInsertComputed(service, () => new Map<string, Route>());
+    const unused = new Set(routes.keys());
+    const listenFor = (key: string, destination: Destination): Promise<RelayPorts> => {
+      unused.delete(key);
+      return this.#listen(service, routes, key, destination);
+    };
+    const withRelays = peers.map(async (peer) => {
+      const { shared } = peer;
+      if (shared?.isRelayed !== true) return peer;
+      const key = [shared.service, shared.container, shared.node === undefined ? 'docker' : 'mesh'].join(' ');
+      return { ...peer, shared: { ...shared, relay: await listenFor(key, { peer }) } };
+    });
+    const relayed = [...Map.groupBy(published, ({ address }) => address)].map(async ([address, own]) => ({
+      address,
+      ports: own.map(({ first, count, protocol }) => ({ first, count, protocol })),
+      relay: await listenFor(address, { published: own }),
+    }));
+    for (const key of unused) closeRoute(routes, key);
+    const results = await Promise.all([Promise.all(withRelays), Promise.all(relayed)]);
+    return { peers: results[0], relayed: results[1] };
   }
 
-  /** Closes a service's listener. Its open connections stay. */
+  /** Closes a service's listeners. Its open TCP connections stay. */
   forget(service: string): void {
-    this.#listeners.get(service)?.server.then(
-      (server) => server.close(),
-      () => undefined,
-    );
-    this.#listeners.delete(service);
+    const routes = this.#routes.get(service) ?? new Map<string, Route>();
+    for (const key of routes.keys()) closeRoute(routes, key);
+    this.#routes.delete(service);
   }
 
-  /** Resets the connections to nodes that are offline and no longer have a peer, so that clients connect anew. */
+  /** Resets the connections to nodes that are offline and no longer a destination, so that clients connect anew. */
   resetAbandoned(): void {
-    const peers = [...this.#listeners.values()].flatMap((listener) => listener.peers);
+    const places = [...this.#routes.keys()].flatMap((client) => this.#placesFor(client));
     for (const [node, tunnels] of this.#tunnels) {
-      const isInUse = this.#parts.nodes.isOnline(node) || peers.some(({ shared }) => shared?.node === node);
+      const isInUse = this.#parts.nodes.isOnline(node) || places.some((place) => place.node === node);
       if (!isInUse) for (const tunnel of tunnels) tunnel.destroy(new Error('the peer has moved'));
     }
   }
 
   problems(): readonly Problem[] {
     const now = this.#parts.platform.clock.mono();
-    for (const [key, { at }] of this.#failures) if (now - at > LIMITS.relayProblemMs) this.#failures.delete(key);
+    for (const [key, { at, node, request }] of this.#failures) {
+      const isThere = this.#placesFor(request.client).some(
+        (each) => each.service === request.name && each.node === node,
+      );
+      if (!isThere || now - at > LIMITS.relayProblemMs) this.#failures.delete(key);
+    }
     return [...this.#failures.values()].map(({ problem }) => problem);
   }
 
   close(): void {
-    for (const service of this.#listeners.keys()) this.forget(service);
+    for (const service of this.#routes.keys()) this.forget(service);
     for (const tunnels of this.#tunnels.values())
       for (const tunnel of tunnels) tunnel.destroy(new Error('the agent is stopping'));
   }
 
-  async #listen(service: string): Promise<Server> {
-    // The destination is a different loopback address for each port, so no single address can be bound.
-    const binding = { protocol: 'tcp', host: '0.0.0.0', port: 0 } as const;
-    const server = (await this.#parts.platform.machine.use(listenersPort).open(binding)) as Server;
-    // A failed accept concerns one client.
-    server.on('error', () => undefined);
-    return server.on('connection', (client) => {
-      client.allowHalfOpen = true;
-      client.on('error', () => client.destroy());
-      this.#accept(service, client).catch(() => reset(client));
-    });
+  #placesFor(client: string): readonly Place[] {
+    return [...(this.#routes.get(client)?.values() ?? [])].flatMap(({ destination }) => placesOf(destination));
   }
 
-  /** container-firewall.ts says how the two addresses of a connection encode its destination. */
-  async #accept(service: string, client: Socket): Promise<void> {
-    const { platform } = this.#parts;
-    const { localAddress = '', remoteAddress = '' } = client;
-    const [, high = 0, ...host] = localAddress.split('.').map(Number);
-    const listener = this.#listeners.get(service);
-    if (listener === undefined || !remoteAddress.startsWith(`${listener.source}.`)) return reset(client);
-    const names = await platform.workloads.containers.namesAt(service, `198.19.${host.join('.')}`);
-    const peer = listener.peers.find((each) => each.names.some((name) => names.includes(name)))?.shared;
-    if (peer === undefined || client.destroyed) return reset(client);
-    const port = 256 * high + Number(remoteAddress.split('.')[3]);
-    if (peer.node !== undefined)
-      this.#carry(client, peer.node, { client: service, name: peer.service, container: peer.container, port });
-    else if (peer.dockerAddress === undefined) reset(client);
-    else join(client, connect({ host: peer.dockerAddress, port, allowHalfOpen: true, noDelay: true }));
+  async #listen(
+    client: string,
+    routes: Map<string, Route>,
+    key: string,
+    destination: Destination,
+  ): Promise<RelayPorts> {
+    const route: Route = routes.get(key) ?? {
+      destination,
+      listener: RelayListener.open(this.#parts.platform, client, (port) => this.#dial(client, route.destination, port)),
+    };
+    const after = placesOf(destination);
+    const hasMoved = placesOf(route.destination).some((place) => !after.some((each) => isDeepStrictEqual(each, place)));
+    route.destination = destination;
+    routes.set(key, route);
+    try {
+      const listener = await route.listener;
+      if (hasMoved) listener.redirect();
+      return listener.ports;
+    } catch (error) {
+      routes.delete(key);
+      throw error;
+    }
   }
 
-  #carry(client: Socket, node: string, request: RelayRequest): void {
-    const { platform, nodes } = this.#parts;
+  async #dial(client: string, destination: Destination, { port, protocol }: Port): Promise<Duplex> {
+    const inDocker = 'peer' in destination ? destination.peer.shared?.dockerAddress : undefined;
+    if (inDocker !== undefined) return connectTo({ host: inDocker, port }, protocol);
+    const { node, name = '', container, direct } = hopTo(destination, { port, protocol }) ?? {};
     // The stream would wait a minute for the node, and a client that retries would use up the limit.
-    if (!nodes.isOnline(node)) return reset(client);
-    const open = this.#tunnels.get(node) ?? new Set();
-    this.#tunnels.set(node, open);
+    if (node === undefined || !this.#parts.nodes.isOnline(node)) throw new Error('no node that is online has the port');
+    const request = { client, name, container, port, protocol };
+    const needsFullRelay = protocol === 'udp' || container === undefined;
+    if (!needsFullRelay || (await this.#hasFullRelay(node, name))) return this.#openTunnel(node, request);
+    if (direct !== undefined) return connectTo(direct, protocol);
+    throw this.#report(node, request, 'the agent on that node is too old to carry UDP');
+  }
+
+  /** Only what the node's agent has said counts, so dropping its packets does not lead to an unencrypted route. */
+  async #hasFullRelay(node: string, service: string): Promise<boolean> {
+    const { nodes } = this.#parts;
+    const incarnation = nodes.find(node)?.incarnation;
+    let known = this.#formats.get(node);
+    if (known === undefined || known.incarnation !== incarnation) {
+      const report = nodes.reports(0, service)(node);
+      known = { incarnation, format: report.then((each) => each && (each.specFormat ?? 0)).catch(() => undefined) };
+      this.#formats.set(node, known);
+    }
+    const format = await known.format;
+    if (format !== undefined) return format >= FULL_RELAY_FORMAT;
+    this.#formats.delete(node);
+    throw new Error('the node does not respond');
+  }
+
+  #openTunnel(node: string, request: RelayRequest): Tunnel {
+    const { platform, nodes } = this.#parts;
+    const open = this.#tunnels.getOrInsertComputed(node, () => new Set<Tunnel>());
     if (open.size >= LIMITS.relayedMax) {
       const cause = `this node's apps have ${String(LIMITS.relayedMax)} connections to that node already`;
-      this.#report(node, request, cause);
-      return reset(client);
+      throw this.#report(node, request, cause);
     }
     const tunnel = new Tunnel((options) => platform.streams.open(node, 'services.connect', request, options));
     open.add(tunnel);
@@ -153,10 +197,11 @@ export class Relay {
       const isDeclined = tunnel.connecting && isFault(error) && nodes.isOnline(node);
       if (isDeclined) this.#report(node, request, error.message);
     });
-    join(client, tunnel);
+    return tunnel;
   }
 
-  #report(node: string, request: RelayRequest, cause: string): void {
+  /** Records a problem, and returns it as an error. */
+  #report(node: string, request: RelayRequest, cause: string): Error {
     const { platform, nodes } = this.#parts;
     const { client, name } = request;
     const problem: Problem = {
@@ -164,51 +209,44 @@ export class Relay {
       severity: 'warning',
       subject: client,
       text: `${client} cannot connect to ${name} on ${nodes.nameOf(node)}: ${cause}`,
-      ...advise`Update both nodes if they run different releases. ${inTerminal(`Otherwise run both apps on one node (see \`--on\` in \`robonet app up --help\`), or publish the port of ${name}.`)}`,
+      ...advise`Update both nodes if they run different releases. ${inTerminal('Otherwise run both apps on one node (see `--on` in `robonet app up --help`).')}`,
     };
-    this.#failures.set(keyOf(request), { at: platform.clock.mono(), problem });
+    this.#failures.set(keyOf(request), { at: platform.clock.mono(), node, request, problem });
+    return new Error(problem.text);
   }
 }
 
-const randomSource = (): string => `127.${String(randomInt(1, 255))}.${String(randomInt(256))}`;
 const keyOf = ({ client, name }: RelayRequest): string => `${client} ${name}`;
 
-/** Closes a connection so that its other end sees an error, and not the orderly end of the data. */
-function reset(socket: Socket): void {
-  if (!socket.destroyed) socket.resetAndDestroy();
+function closeRoute(routes: Map<string, Route>, key: string): void {
+  routes.get(key)?.listener.then(
+    (listener) => listener.close(),
+    () => undefined,
+  );
+  routes.delete(key);
 }
 
-/** Pipes two connections into each other. Each direction ends by itself, and an error on one side ends both. */
-function join(client: Socket, server: Duplex): void {
-  server.on('error', () => reset(client));
-  client.once('close', (hasFailed) => {
-    // After an orderly end, the server's side still sends the last bytes.
-    if (hasFailed || !client.readableEnded || !server.readableEnded) server.destroy();
-  });
-  client.setNoDelay().setKeepAlive(true, LIMITS.relayKeepAliveMs).pipe(server).pipe(client);
+/** Where a service is: on a node, or at an address in Docker. */
+interface Place {
+  readonly service: string;
+  readonly node: string | undefined;
+  readonly dockerAddress?: string | undefined;
 }
 
-/**
- * The server's end: connects to a container of this node. Throws unless the node `from` runs a replica of the client
- * that shares a network with that container.
- */
-export async function connectForRelay(
-  { platform, records }: Pick<Parts, 'platform' | 'records'>,
-  from: string,
-  { client, name, container, port }: RelayRequest,
-): Promise<Socket> {
-  const runningOn = (service: string, node: string): readonly ServiceSpec[] => {
-    const { replicas, versions } = records.placementOf(service);
-    return replicas.flatMap((replica) => (replica.node === node ? (versions[replica.version] ?? []) : []));
-  };
-  const networks = runningOn(name, platform.members.self().aid).flatMap(({ containers = {} }) =>
-    Object.entries(containers).flatMap(([key, spec]) => (key === container ? networksOf(name, spec) : [])),
-  );
-  const isMember = runningOn(client, from).some((spec) => membersOf({ name: client, spec }, networks).length > 0);
-  const host = isMember ? await platform.workloads.containers.addressOf(name, container) : undefined;
-  if (host !== undefined) return connect({ host, port, localAddress: RELAY_SOURCE, keepAlive: true });
-  throw new Fault(
-    errors.serviceNotFound,
-    `this node runs no container ${container} of ${name} on a network of ${client}`,
-  );
+function placesOf(destination: Destination): readonly Place[] {
+  if ('published' in destination) return destination.published.map(({ service, node }) => ({ service, node }));
+  const { service = '', node, dockerAddress } = destination.peer.shared ?? {};
+  return [{ service, node, dockerAddress }];
+}
+
+function hopTo(destination: Destination, { port, protocol }: Port): Hop | undefined {
+  if ('published' in destination) {
+    const found = destination.published.find((ports) => includesPort(ports, { port, protocol }));
+    return found && { node: found.node, name: found.service, direct: { host: found.address, port } };
+  }
+  const { shared, address: host, ports = [] } = destination.peer;
+  const range = ports.find((each) => includesPort({ ...each, first: each.container }, { port, protocol }));
+  const isPublished = range !== undefined && host !== undefined;
+  const direct = isPublished ? { host, port: range.host + port - range.container } : undefined;
+  return shared && { node: shared.node, name: shared.service, container: shared.container, direct };
 }

@@ -50,8 +50,12 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
   const { platform, publisher, devices, records } = parts;
   const { services } = platform.workloads;
   const peers = new PeerUpdates(parts, relay);
-  // A service that has started may have new addresses, which its peers need at once.
-  const wakeOn = [(wake: () => void) => services.onChange(wake)];
+  // A service that has started may have new addresses, which its peers need at once. The ports of one that moves
+  // must lead to the relay before it listens on them.
+  const wakeOn = [
+    (wake: () => void) => services.onChange(wake),
+    (wake: () => void) => records.placements.onChange('', wake),
+  ];
   const updates = platform.loop('updating the names in containers', { every: LIMITS.checkMs, wakeOn }, () =>
     peers.round(),
   );

@@ -228,7 +228,7 @@ describe('the app', () => {
     ['labels: {a: b, c: d}', 'labels is not applied'],
     ['oom_score_adj: 5', 'oom_score_adj is not applied'],
     ['deploy: {placement: {constraints: [a]}}', 'deploy.placement is not applied'],
-    ['networks: {default: {ipv4_address: 10.0.0.2}}', 'networks.default.ipv4_address is not applied'],
+    ['networks: {default: {priority: 5}}', 'networks.default.priority is not applied'],
     ['environment: {UMASK: 022}', 'UMASK: 022 becomes 18'],
     ['environment: [A=$B]', 'the variable B is not set'],
     ['environment: [PROXIES=172.16.0.0/12]', "if this address means Docker's network"],

@@ -42,7 +42,8 @@ test.each([
   ["tmpfs: ['/t:ro']", 'tmpfs options ro'],
   ['labels: [traefik.enable=true]', 'no client would reach'],
   [`${JOB_LABEL}\n  cron: {image: c, volumes: ['/run/docker.sock:/s']}`, 'nothing would act on the label'],
-  ['networks: {default: {ipv4_address: 10.9.0.2}}\n  b: {image: b, dns: 10.9.0.2}', 'the ipv4_address of web'],
+  ['networks: {default: {ipv4_address: 10.89.0.2}}', '10.89.0.0/16 are reserved'],
+  ['networks: {default: {link_local_ips: [169.254.0.2]}}', 'link_local_ips is not supported'],
   ['scale: 2\n    ports: [8080:80]', 'only one container can have a port'],
   ['scale: 1000000000', 'at most 32 containers'],
 ])('%s is refused, unless an earlier release has deployed it', (line, text) => {
@@ -59,7 +60,7 @@ test("a job's label that no container of the project could read causes a warning
 test('only mistakes are repeated for a deployed app', () => {
   const findings = new Findings();
   read(web('labels: [traefik.enable=true]', 'ports: [8080:80]', 'oom_score_adj: 5', 'user: $WHO'), {}, { findings });
-  expect(findings.warnings).toHaveLength(3);
+  expect(findings.warnings).toHaveLength(4);
   expect(findings.warnings.filter(isRepeated)).toMatchObject([{ kind: 'unsetVariable' }]);
 });
 

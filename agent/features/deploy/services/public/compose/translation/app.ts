@@ -1,4 +1,6 @@
 /** Translates a Compose project to a service definition. Pure, apart from what it reads through `Host`. */
+import { questionsIn } from '#agent/lib/compose/warnings.ts';
+import { addAddresses } from './addresses.ts';
 import { appName } from './app-name.ts';
 import { IMAGE_VOLUME_PREFIX } from '#agent/features/deploy/services/public/implied-volumes.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
@@ -55,6 +57,8 @@ export interface App {
   /** Containers whose image the mesh must already have. */
   readonly neverPulled: readonly string[];
   readonly naming: Naming;
+  /** What the app loses against Docker, which its owner must accept. */
+  readonly losses: readonly string[];
 }
 
 /**
@@ -85,6 +89,9 @@ export function appOf(
   const mountsOf = (name: string, service: Field): ContainerSpec['mounts'] =>
     containerOf(draft, mounts, name, service, running).mounts;
   const replicas = addReplicas(draft, services, containers, mountsOf);
+  const fieldOf = (container: string): Field =>
+    new Map(services).get(replicas.get(container)?.service ?? container) as Field;
+  addAddresses(draft, new Map(Object.keys(containers).map((container) => [container, fieldOf(container)])), containers);
   const baseBuilds = entriesOf(child(model, 'services'))
     .filter(([name]) => !running.has(name))
     .flatMap(([name, service]) => buildOf(new Draft(project, host, new Findings()), name, service) ?? []);
@@ -170,6 +177,7 @@ export function appOf(
       baseBuilds,
       alwaysPulled,
       neverPulled,
+      losses: questionsIn(findings.warnings),
       naming: namingOf(publish && toJson(publish), containers),
     }
   );

@@ -185,7 +185,7 @@ export function containerOf(
   for (const rule of itemsOf(child(service, 'develop', 'watch')))
     for (const key of ['path', 'action', 'target', 'ignore', 'include', 'initial_sync']) draft.take(rule, key);
   if (child(service, 'runtime')?.value === 'runc') draft.take(service, 'runtime');
-  checkDockerReliance(draft, service);
+  checkDockerReliance(draft, name, service);
   return { ...spec, ...securityOf(draft, service) } as ContainerSpec;
 }
 

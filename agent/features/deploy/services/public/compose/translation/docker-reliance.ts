@@ -1,5 +1,6 @@
 /** Finds where a service relies on Docker's daemon or on the addresses of Docker's networks. */
 import { child, entriesOf, type Field, itemsOf, textOf } from '#agent/lib/compose/field.ts';
+import { isInDeclaredSubnet } from './addresses.ts';
 import type { Draft } from './draft.ts';
 
 /** Matches the address range of Docker's networks, the address of one such network, or its gateway. */
@@ -14,9 +15,9 @@ const ROUTE_LABEL = /^(?:traefik\.(?:enable$|http\.|tcp\.|udp\.)|caddy(?:_\d+)?$
 const JOB_LABEL = /^(?:(?:ofelia|chadburn)\.job-|docker-volume-backup\.)/;
 const LOCAL_LOG_DRIVERS = ['', 'json-file', 'local', 'journald', 'none'];
 
-export function checkDockerReliance(draft: Draft, service: Field): void {
+export function checkDockerReliance(draft: Draft, name: string, service: Field): void {
   checkJobLabels(draft, service);
-  checkLabels(draft, service);
+  checkLabels(draft, name, service);
   checkAddresses(draft, service);
   const driver = child(service, 'logging', 'driver');
   if (driver !== undefined && !LOCAL_LOG_DRIVERS.includes(textOf(driver)))
@@ -44,13 +45,20 @@ function checkJobLabels({ findings, project }: Draft, service: Field): void {
   );
 }
 
-function checkLabels({ findings }: Draft, service: Field): void {
+function checkLabels({ findings }: Draft, name: string, service: Field): void {
   const labels = entriesOf(child(service, 'labels'));
   const isRouteOff = textOf(child(service, 'labels', 'traefik.enable')) === 'false';
   const routeLabel = isRouteOff ? undefined : labels.find(([label]) => ROUTE_LABEL.test(label))?.[1];
   const route = routeLabel ?? child(service, 'environment', 'VIRTUAL_HOST');
   const hasOtherWayIn = itemsOf(child(service, 'ports')).length > 0 || child(service, 'network_mode')?.value === 'host';
-  if (route !== undefined && !hasOtherWayIn)
+  if (route === undefined) return;
+  if (hasOtherWayIn)
+    findings.warn(
+      'lostRoute',
+      route.at,
+      `the route to ${name} is lost, because its proxy reads it from a Docker daemon. Its clients then reach ${name} only at its own ports, without the proxy's TLS and logins; move the route into the proxy's configuration file`,
+    );
+  else
     findings.warn(
       'labelsForDocker',
       route.at,
@@ -58,11 +66,7 @@ function checkLabels({ findings }: Draft, service: Field): void {
     );
 }
 
-function checkAddresses({ findings, project }: Draft, service: Field): void {
-  const fixed = entriesOf(child(project.model, 'services'))
-    .flatMap(([name, other]) => entriesOf(child(other, 'networks')).map(([, network]) => ({ name, network })))
-    .map(({ name, network }) => ({ name, address: textOf(child(network, 'ipv4_address')) }))
-    .filter(({ address }) => address !== '');
+function checkAddresses(draft: Draft, service: Field): void {
   const values = [
     ...entriesOf(child(service, 'environment')).map(([, value]) => value),
     ...['command', 'entrypoint', 'dns'].flatMap((key) => itemsOf(child(service, key))),
@@ -71,16 +75,9 @@ function checkAddresses({ findings, project }: Draft, service: Field): void {
   ];
   for (const value of values) {
     const text = textOf(value);
-    const addresses: readonly string[] = text.match(/\b\d{1,3}(?:\.\d{1,3}){3}\b/g) ?? [];
-    const owner = fixed.find(({ address }) => addresses.includes(address));
-    if (owner !== undefined)
-      findings.warn(
-        'fixedAddress',
-        value.at,
-        `this names the ipv4_address of ${owner.name}, but addresses are assigned automatically; write ${owner.name} instead, or use \`network_mode: service:${owner.name}\` and 127.0.0.1`,
-      );
-    else if (DOCKER_ADDRESS.test(text) && !OWN_RANGE.test(text))
-      findings.warn(
+    const [address] = DOCKER_ADDRESS.exec(text) ?? [];
+    if (address !== undefined && !OWN_RANGE.test(text) && !isInDeclaredSubnet(draft, address))
+      draft.findings.warn(
         'dockerAddress',
         value.at,
         "if this address means Docker's network, use 10.89.0.0/16 for containers, or host-gateway under extra_hosts for the node",

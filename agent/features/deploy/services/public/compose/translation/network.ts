@@ -45,7 +45,7 @@ export function aliasesOf(draft: Draft, name: string, service: Field): readonly 
 }
 
 /** Returns the name that a network of the file has in Docker. */
-const nameInDocker = ({ project: { model } }: Draft, key: string): string =>
+export const nameInDocker = ({ project: { model } }: Draft, key: string): string =>
   textOf(child(model, 'networks', key, 'name')) || key;
 
 /** Returns the names in Docker of a service's networks. Empty if it has the host's network, another container's or none. */

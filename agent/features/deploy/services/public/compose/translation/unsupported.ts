@@ -27,10 +27,7 @@ const HARMLESS: readonly Row[] = [
     'deploy.(?:update_config|rollback_config|mode)',
     'a changed container is stopped before its replacement starts; stages need `deploy.mode: global` in every service, or `replicas` under x-robonet',
   ],
-  [
-    'networks.[^.]+.(?:ipv[46]_address|link_local_ips|priority|gw_priority)|ipam|enable_ipv6',
-    "addresses are assigned automatically; refer to a container by its service's name",
-  ],
+  ['networks.[^.]+.(?:priority|gw_priority)', 'a container has one interface for all its networks'],
   ['driver_opts.com.docker.network.(?:bridge.name|driver.mtu)', "the node names the network's bridge and sets its MTU"],
   ['external_links', 'containers find other apps by name on a network that they share'],
   ['develop', 'roboNet builds and deploys after a watched change, and runs no command in a container'],
@@ -54,6 +51,7 @@ const REFUSED: readonly Row[] = [
   ],
   ['pre_start|post_start|pre_stop', 'run the command in a service of its own, with depends_on'],
   ['provider|models|use_api_socket|credential_spec', 'it needs Docker; run that part as a service with an image'],
+  ['ipam|enable_ipv4|networks.[^.]+.link_local_ips', 'remove it; `ipam.config` and `ipv4_address` set the addresses'],
   ['build.extra_hosts', 'build the image yourself, run `robonet image push IMAGE`, and name it under `image`'],
 ];
 
