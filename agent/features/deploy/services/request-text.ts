@@ -177,7 +177,7 @@ function explainDefinition(
       ? []
       : [
           access(
-            `let ${movingIn.by} on ${nameOf(movingIn.node)} fill its volumes from Docker, and then start ${String(movingIn.replicas)} of it`,
+            `let ${movingIn.by} on ${nameOf(movingIn.node)} fill its volumes from Docker, show them in the project's folders, and then start ${String(movingIn.replicas)} of it`,
           ),
         ]),
     ...(isStop && stored !== undefined ? [loss(`keep ${name} stopped until someone starts it; its data stays`)] : []),

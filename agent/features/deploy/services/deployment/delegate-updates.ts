@@ -45,9 +45,9 @@ export async function delegateUpdates(
 async function delegationFor(parts: Parts, name: string, { containers = {} }: ServiceSpec): Promise<Delegation> {
   const { api, members } = parts.platform;
   const stored = await api.call('images.list', {});
-  const pushed = Object.values(containers).filter(({ pin }) =>
-    stored.some(({ digest, isPushed }) => isPushed && digest === pin?.digest),
-  );
+  // A copy from Docker without a tag gets its updates from a registry, which a witness must ask.
+  const local = stored.filter(({ isPushed, isFromDocker, tags }) => isPushed && !(isFromDocker && tags.length === 0));
+  const pushed = Object.values(containers).filter(({ pin }) => local.some(({ digest }) => digest === pin?.digest));
   const witnesses = members.list().filter(({ voter, self }) => voter && !self);
   return {
     node: members.self().aid,
