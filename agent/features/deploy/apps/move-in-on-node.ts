@@ -8,10 +8,9 @@ import { createInterface } from 'node:readline';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, requestLines } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { applyChange } from '#agent/features/cluster/changes/public/apply.ts';
-import { runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
+import { type LocalPlan, runLocalChange, runnerOf } from '#agent/features/cluster/changes/public/terminal.ts';
 import { deployService, planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 import { planOf } from '#agent/features/deploy/services/public/plan-texts.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
@@ -24,7 +23,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { type MoveReport, reportIn, REPORTS_VARIABLE } from './move-in-reports.ts';
+import { reportIn, REPORTS_VARIABLE } from './move-in-reports.ts';
 
 /** Matches `NODE:FOLDER`. On Windows, a single letter before the colon is a drive. */
 const ON_NODE = HAS_WINDOWS_PATHS ? /^(\w[\w.-]+):(.*)$/s : /^(\w[\w.-]*):(.*)$/s;
@@ -46,7 +45,7 @@ HOME=\${home:-$HOME} exec robonet app up --from-docker --context local "$@"`;
 export const namesNode = (invocation: Invocation): boolean => ON_NODE.test(invocation.argument(0) ?? '');
 
 export async function moveInOnNode(invocation: Invocation, context: VerbContext): Promise<number> {
-  const { signal } = context;
+  const { output, signal } = context;
   const [, reference = '', folder = ''] = ON_NODE.exec(invocation.argument(0) ?? '') ?? [];
   if (!folder.startsWith('/'))
     throw new Fault(ERROR_CODE.invalidCommandLine, printable(`the folder on ${reference} must be an absolute path`), {
@@ -54,25 +53,33 @@ export async function moveInOnNode(invocation: Invocation, context: VerbContext)
     });
   const client = clientFor(invocation);
   const node = findMember((await client.call('status', {}, { signal })).nodes, reference);
-  const isDryRun = invocation.flag('dryRun');
-  const words = [folder, ...passedWords(invocation, context)];
-  if (isDryRun || !invocation.flag('yes')) {
-    const code = await runOn(node, [...words, '--dry-run'], () => Promise.resolve(), invocation, context);
-    if (isDryRun || code !== EXIT.ok) return code;
-    await confirm(signal);
-  }
-  // Later, the shell reads the terminal.
-  await (await currentAdmin(client, context))?.unlock();
-  const onReport = async ({ request, moved }: MoveReport): Promise<void> => {
-    if (request !== undefined) await signForNode(client, node, request, context);
-    if (moved !== undefined) await adopt(client, moved, context);
+  const words = [folder, ...invocation.arguments.slice(1), ...typedOptions(invocation, PASSED_OPTIONS)];
+  const preview = async (): Promise<LocalPlan> => {
+    const details: string[] = [];
+    const onLine = (line: string): void => {
+      details.push(line);
+      output.line(printable(line));
+    };
+    const code = await runOn(node, [...words, '--dry-run'], onLine, invocation, context);
+    if (code !== EXIT.ok) return { steps: [], exitCode: EXIT.failed };
+    return { steps: [`move ${folder} on ${node.name} in from Docker`], details };
   };
-  return runOn(node, [...words, '--yes'], onReport, invocation, context);
-}
-
-function passedWords(invocation: Invocation, { output: { json, quiet } }: VerbContext): string[] {
-  const flags = [...(json ? ['--json'] : []), ...(quiet ? ['--quiet'] : [])];
-  return [...invocation.arguments.slice(1), ...typedOptions(invocation, PASSED_OPTIONS), ...flags];
+  const onLine = async (line: string): Promise<void> => {
+    const report = reportIn(line);
+    if (report === undefined) output.raw(`${line}\n`);
+    if (report?.request !== undefined) await signForNode(client, node, report.request, context);
+    if (report?.moved !== undefined) await adopt(client, report.moved, context);
+  };
+  const run = async (): Promise<number> => {
+    // Later, the shell reads the terminal.
+    await (await currentAdmin(client, context))?.unlock();
+    const flags = [...(output.json ? ['--json'] : []), ...(output.quiet ? ['--quiet'] : [])];
+    return runOn(node, [...words, ...flags, '--yes'], onLine, invocation, context);
+  };
+  const plan = invocation.flag('yes') ? preview : await preview();
+  // The command on the node has printed its error.
+  if (typeof plan !== 'function' && plan.exitCode !== undefined) return plan.exitCode;
+  return runLocalChange({ plan, asks: 'always', run }, invocation, context);
 }
 
 /** Returns these options as they are typed, as far as the invocation has them. */
@@ -87,9 +94,9 @@ function typedOptions(invocation: Invocation, names: readonly OptionName[]): str
 async function runOn(
   node: NodeView,
   words: readonly string[],
-  onReport: (report: MoveReport) => Promise<void>,
+  onLine: (line: string) => Promise<void> | void,
   invocation: Invocation,
-  { output, env }: VerbContext,
+  { env }: VerbContext,
 ): Promise<number> {
   const connection = typedOptions(invocation, ['socket', 'context']);
   const [program = '', ...command] = selfCommand();
@@ -101,11 +108,7 @@ async function runOn(
   });
   const closed = once(shell, 'close');
   try {
-    for await (const line of createInterface({ input: shell.stdout })) {
-      const report = reportIn(line);
-      if (report === undefined) output.raw(`${line}\n`);
-      else await onReport(report);
-    }
+    for await (const line of createInterface({ input: shell.stdout })) await onLine(line);
   } catch (error) {
     shell.kill('SIGINT');
     throw error;

@@ -13,7 +13,7 @@ const moveReport = z.object({
   /** The name of the app, once it runs in the mesh. */
   moved: z.string().optional(),
 });
-export type MoveReport = z.infer<typeof moveReport>;
+type MoveReport = z.infer<typeof moveReport>;
 
 export const wantsReports = ({ env }: VerbContext): boolean => env[REPORTS_VARIABLE] === '1';
 

@@ -26,7 +26,7 @@ test('each replica gets a free address of the range', () => {
   const network = pool('10.5.0.0/16', { ip_range: '10.5.0.0/29', aux_addresses: { router: '10.5.0.3' } });
   const { containers } = read({ db: on({ ipv4_address: '10.5.0.2' }), web: { ...on(), scale: 4 } }, network);
   const addresses = Object.values(containers).map(({ addresses: [{ address }] }) => address);
-  expect(addresses.sort()).toEqual([2, 4, 5, 6, 7].map((number) => `10.5.0.${number}`));
+  expect(addresses.sort((a, b) => a.localeCompare(b))).toEqual([2, 4, 5, 6, 7].map((number) => `10.5.0.${number}`));
 });
 
 test('a network of another project has only the fixed addresses', () => {
