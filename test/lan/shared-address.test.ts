@@ -22,8 +22,9 @@ const { mosquitto, dnsmasq } = await networkImages();
 const NODES = ['a', 'b', 'c'];
 const SHARERS = ['mqtt', 'dns', 'proxy'];
 const ADDRESS = '10.77.0.50';
-/** Only apps exchange these words: the proxy with the wiki, and the sensor with the broker. */
-const SECRETS = { http: 'token-between-apps', mqtt: 'reading-between-apps' };
+/** Only apps exchange these words: the proxy with the wiki, the sensor with the broker, and the beacon with dnsmasq. */
+const SECRETS = { http: 'token-between-apps', mqtt: 'reading-between-apps', udp: 'datagram-between-apps' };
+const FOR_NO_APP = 'datagram-for-no-app';
 const NETWORK = 'networks: {home: {name: home}}';
 
 const FILES = {
@@ -63,9 +64,23 @@ services:
     volumes: ['./site.conf:/etc/nginx/conf.d/default.conf:ro']
 ${NETWORK}
 x-robonet: {publish: {address: ${ADDRESS}, direct: true}}`,
+  // Sends to dnsmasq's port at each address, whether dnsmasq is there or not, and to a port that no app has.
+  'wiki/beacon.pl': `socket($socket, 2, 2, 0);
+while (sleep 1) {
+  for $host (@ARGV) {
+    send($socket, '${SECRETS.udp}', 0, pack('SnC4x8', 2, 53, split(/[.]/, $host)));
+    send($socket, '${FOR_NO_APP}', 0, pack('SnC4x8', 2, 9, split(/[.]/, $host)));
+  }
+}`,
   'wiki/compose.yaml': `
 services:
   wiki: {image: 'localhost/tiny:1', restart: always, init: true, networks: [home], ports: ['8112:8080']}
+  beacon:
+    image: localhost/tiny:1
+    restart: always
+    init: true
+    command: /usr/bin/perl /beacon.pl ${ADDRESS} NODE_ADDRESSES
+    volumes: ['./beacon.pl:/beacon.pl:ro']
   sensor:
     image: localhost/mosquitto:2
     restart: always
@@ -96,9 +111,14 @@ const lan = useLan(
     await waitForMembers(first, NODES);
     await on('a', 'robonet node verify b; robonet node verify c');
     for (const archive of [nginx, mosquitto, dnsmasq]) await on('a', 'robonet image push -', readFileSync(archive));
-    await on('a', 'robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'wiki' }));
+    await on(
+      'a',
+      'robonet image push -',
+      await tinyImage({ name: 'localhost/tiny:1', text: 'wiki', programs: ['/usr/bin/perl'] }),
+    );
+    const addresses = NODES.map((name) => lan.host(name).address).join(' ');
     for (const [path, text] of Object.entries(FILES))
-      await on('a', `install -D -m 644 /dev/null ${path}; cat >${path}`, text);
+      await on('a', `install -D -m 644 /dev/null ${path}; cat >${path}`, text.replace('NODE_ADDRESSES', addresses));
     for (const app of ['wiki', ...SHARERS]) await on('a', `robonet app up ${app} --yes`);
     clients = new ReconnectingClients(lan.host('client'), ADDRESS);
   },
@@ -137,12 +157,13 @@ async function through(title, event) {
   expect.soft(hung).toEqual([]);
 }
 
-/** Fails if the cable of the shared address shows what the wiki and the sensor exchange with its apps. */
+/** Fails if the cable of the shared address or of the wiki shows what their apps exchange. */
 async function expectSecrecy() {
   const node = await sharedNode();
   const other = online().find((each) => each !== node);
   if ((await nodeOf('wiki')) === node) await on('a', `robonet app move wiki ${other} --yes`);
-  const capture = await Capture.start(lan.host(node), 'ip or ip6');
+  const watched = [node, await nodeOf('wiki')];
+  const captures = await Promise.all(watched.map((each) => Capture.start(lan.host(each), 'ip or ip6')));
   await soon(
     'the proxy reaches the wiki',
     async () => (await on('client', `curl -fsS -m 5 http://${ADDRESS}/wiki`)) === 'wiki',
@@ -150,9 +171,12 @@ async function expectSecrecy() {
   // The sensor's next message, and not the retained one.
   const subscribe = 'timeout 60 robonet app exec mqtt -- mosquitto_sub -t attic -R -C 1 -W 20 </dev/null';
   await soon('the sensor reaches the broker', async () => (await on('a', subscribe)) === SECRETS.mqtt);
-  const frames = await capture.stop();
-  expect(frames.includes('GET /wiki'), "the capture has a client's request").toBe(true);
-  expect.soft(Object.values(SECRETS).filter((secret) => frames.includes(secret))).toEqual([]);
+  await sleep(2_000);
+  const frames = await Promise.all(captures.map((capture) => capture.stop()));
+  const isSeen = (words) => frames.some((each) => each.includes(words));
+  expect.soft(isSeen(FOR_NO_APP), "the capture has the beacon's other datagrams").toBe(true);
+  expect(isSeen('GET /wiki'), "the capture has a client's request").toBe(true);
+  expect.soft(Object.values(SECRETS).filter(isSeen)).toEqual([]);
 }
 
 test("the apps run on one node, see their clients' addresses, and raise no warning about ports", async () => {

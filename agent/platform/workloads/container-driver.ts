@@ -101,7 +101,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const hasMemoryController = systemdHasController('memory');
     const files = serviceFiles(
       { service, group, plan, folder: folder.path, hasMemoryController },
-      folder.read('peers.records'),
+      peerRecordsIn(folder),
     );
     const kept = previous === undefined ? [] : await this.#takeOver(service, previous);
     const skipped = service.finished?.filter((each) => !kept.includes(each)) ?? [];
@@ -217,7 +217,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     const folder = this.#folderOf(service);
     if (folder.read('peers.applied') === digestOf(network) || folder.readPlan().version === undefined) return;
     folder.writeText('peers.applied', UNFINISHED);
-    folder.write(networkFiles(service, folder.readPlan(), network, folder.read('peers.records')));
+    folder.write(networkFiles(service, folder.readPlan(), network, peerRecordsIn(folder)));
     await rootShells.run(['timeout', '120', ...folder.script('firewall.sh')]);
     await rootShells.run(['timeout', '120', ...folder.script('start', 'peers')]);
     // A start may have written other peers meanwhile.
@@ -446,4 +446,9 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     this.#monitors.set(service, monitor);
     return monitor;
   }
+}
+
+/** Returns the records of the service's former peers, followed by those of its present peers. */
+function peerRecordsIn(folder: ServiceFolder): string {
+  return ['peers.former', 'peers.records'].map((name) => folder.read(name) ?? '').join('\n');
 }

@@ -25,7 +25,7 @@ export function serviceFiles(context: ServiceContext, records?: string): readonl
 
 /**
  * Returns the files that say what the containers may reach, which are renewed while they run. `records` is the present
- * text of `peers.records`.
+ * text of `peers.former` and `peers.records`.
  */
 export function networkFiles(
   service: string,
@@ -34,7 +34,10 @@ export function networkFiles(
   records?: string,
 ): readonly BundledFile[] {
   const routes = routesOf(network.peers, records);
-  return [...peerFiles(routes, plan.containers, network.internal), ...firewallFiles(service, plan, network, routes)];
+  return [
+    ...peerFiles(routes, plan.containers, network.internal, records),
+    ...firewallFiles(service, plan, network, routes),
+  ];
 }
 
 /** Returns the files of a container that the plan lacks. It leaves out the bundles that the service's own have. */

@@ -168,6 +168,15 @@ test("another node's published ports lead to the relay, its other ports do not, 
   expect(onNode(network, script)).toEqual([...fromWeb, 'no', 'no', 'no', 'packets 0']);
 });
 
+test('a UDP sender that keeps its port leaves the relay when the floating address arrives on its node', () => {
+  const ports = [{ first: 514, count: 1, protocol: 'udp', unlessLocal: true }];
+  const script = `${UDP_RELAY} 4001; inside web ${ASK} 192.0.2.50:514
+    ip address add 192.0.2.50/32 dev eth; ${UDP_RELAY.replace('127.0.0.1', '192.0.2.50')} 514
+    inside web ${ASK} 192.0.2.50:514`;
+  const lines = onNode({ relayed: [{ address: '192.0.2.50', ports, relay: RELAY }] }, script);
+  expect(lines).toEqual([fromLoopback(4001, 514), '514 10.89.0.2:258']);
+});
+
 test("a UDP sender that keeps its port follows the relay to a new listener, as after the agent's restart", () => {
   const network = (udp) => ({ isShared: true, peers: [peerAt({ isRelayed: true, relay: { tcp: 4000, udp } })] });
   const [{ content }] = networkFiles('app', plan, network(4002)).filter(({ path }) => path === 'firewall.nft');
@@ -249,4 +258,34 @@ test('a peer keeps its address when a name that it shares with another changes h
   const records = 'peer 198.19.1.2  web,a-web-1\npeer 198.19.3.4  b-web-1';
   const routes = routesOf([peer('b-web-1', 'web'), peer('a-web-1')], records);
   expect(routes.map((route) => route.virtual)).toEqual(['198.19.3.4', '198.19.1.2']);
+});
+
+test('a container of a renamed app keeps its address, unless a peer that was there before has that', () => {
+  const peer = (id, ...names) => ({ names: [...names, id], ports: [], shared: { id } });
+  const addresses = (...peers) => routesOf(peers, 'peer 198.19.1.2  db,store-db-1').map((route) => route.virtual);
+  expect(addresses(peer('vault-db-1', 'db'))).toEqual(['198.19.1.2']);
+  expect(addresses(peer('vault-db-1', 'db'), peer('store-db-1'))).toEqual([
+    expect.not.stringMatching('198.19.1.2$'),
+    '198.19.1.2',
+  ]);
+});
+
+test('datagrams for a peer that has gone do not leave the node, also after further changes', () => {
+  const renew = (records) => networkFiles('app', plan, { peers: [] }, records);
+  const contentOf = (files, name) => files.find(({ path }) => path === name).content;
+  const former = atob(contentOf(renew('peer 198.19.1.2  sensor.local'), 'peers.former'));
+  const ask = `inside web ${ASK} 198.19.1.2:514; inside lan ${SHOW_COUNT}`;
+  const script = `${count('lan', 'prerouting', 'udp dport 514')}; ${ask}
+    echo ${contentOf(renew(former), 'peers.nft')} | base64 -d | sed s/@node/10.89.0.1/ | inside web nft -f /dev/stdin; ${ask}`;
+  expect(onNode({}, script)).toEqual(['no', 'packets 1', 'no', 'packets 1']);
+});
+
+test('a UDP sender that has had no reply reaches a renamed app that has the same address on this node', () => {
+  const network = (service) => ({ isShared: true, peers: [peerAt({ address: '10.89.1.2', service })] });
+  const [{ content }] = networkFiles('app', plan, network('renamed')).filter(({ path }) => path === 'firewall.nft');
+  const ask = `inside web ${ASK} ${virtual}:514`;
+  const script = `${ask}; inside other ${UDP_RELAY.replace('127.0.0.1', '10.89.1.2')} 514
+    nft delete table inet robonet_other; ${networkScript('renamed', 'bridge=podman1; isolate')}
+    echo ${content} | base64 -d >firewall.nft; sh ./firewall.sh; ${ask}`;
+  expect(onNode(network('other'), script)).toEqual(['no', expect.stringMatching('^514 ')]);
 });

@@ -113,7 +113,8 @@ class FirewallRules {
     });
     return {
       peer_zones: this.#routes.flatMap(({ virtual, shared }) => {
-        const target = shared?.address ?? shared?.relay?.udp;
+        // A flow keeps the mark of the peer's service, which a renamed app at the same address would not admit.
+        const target = shared?.address === undefined ? shared?.relay?.udp : `${shared.service} ${shared.address}`;
         return target === undefined ? [] : `iifname $own_bridge ${zoneRule(virtual, String(target))}`;
       }),
       peer_routes: translations,

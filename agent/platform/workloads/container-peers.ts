@@ -13,6 +13,8 @@ import type { BundledFile, Peer } from './containers.ts';
 
 /** The range of the last two bytes of a peer's virtual address in `VIRTUAL_RANGE`. */
 const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
+/** How many addresses of former peers are remembered. */
+const FORMER_PEERS_MAX = 256;
 /** Marks the lines of a hosts file that shell/routes.sh keeps current. */
 const MARK = '# roboNet';
 /** The address of Docker's DNS server, which configuration files for nginx and HAProxy name directly. */
@@ -30,46 +32,62 @@ export interface Route {
   readonly resolved: string;
 }
 
-/** Returns the number of the virtual address of each name in `peers.records`. */
-function numbersIn(records: string): ReadonlyMap<string, number> {
-  const lines = [...records.matchAll(/^peer 198\.19\.(\d+)\.(\d+) +(.*)$/gm)];
-  return new Map(
-    lines.flatMap(([, high, low, names = '']) =>
-      names.split(',').map((name) => [name, 256 * Number(high) + Number(low)]),
-    ),
-  );
+/** A line of `peers.records` or `peers.former` that has a virtual address. */
+interface PeerRecord {
+  readonly number: number;
+  readonly names: readonly string[];
 }
+
+function recordsIn(text: string): readonly PeerRecord[] {
+  return [...text.matchAll(/^peer 198\.19\.(\d+)\.(\d+) +(.*)$/gm)].map(([, high, low, names = '']) => ({
+    number: 256 * Number(high) + Number(low),
+    names: names.split(','),
+  }));
+}
+
+const virtualOf = (number: number): string => `198.19.${String(number >> 8)}.${String(number & 255)}`;
 
 /**
  * Gives each peer its virtual address, and leaves out invalid names and addresses. A peer keeps the address that it has
- * in `records`, because a running program may have resolved it.
+ * in `records`, because a running program may have resolved it. A peer with a new id, such as a container of a renamed
+ * app, takes over the address of one of its other names, unless another peer keeps that.
  */
 export function routesOf(peers: readonly Peer[], records = ''): readonly Route[] {
-  const earlier = numbersIn(records);
-  const taken = new Set(earlier.values());
-  const given = new Set<number>();
-  return peers.flatMap(({ names: all, address, ports, isDirect, shared }) => {
-    const names = all.filter((name) => hostName.safeParse(name).success);
+  const known = recordsIn(records);
+  const earlier = new Map(known.flatMap(({ number, names }) => names.map((name) => [name, number] as const)));
+  const valid = peers.flatMap((peer) => {
+    const { address, shared } = peer;
+    const names = peer.names.filter((name) => hostName.safeParse(name).success);
     if (names[0] === undefined || (address !== undefined && !isIPv4(address))) return [];
-    const id = shared !== undefined && names.includes(shared.id) ? shared.id : names[0];
-    const kept = earlier.get(id);
-    const number = kept === undefined || given.has(kept) ? freeNumber(id, VIRTUAL_HOSTS, taken) : kept;
+    return { ...peer, names, id: shared !== undefined && names.includes(shared.id) ? shared.id : names[0] };
+  });
+  const taken = new Set(known.map(({ number }) => number));
+  const unclaimed = new Set(taken);
+  const claim = (names: readonly string[]): number | undefined => {
+    const number = names.flatMap((name) => earlier.get(name) ?? []).find((each) => unclaimed.has(each));
+    if (number !== undefined) unclaimed.delete(number);
+    return number;
+  };
+  const kept = valid.map(({ id }) => claim([id]));
+  return valid.map(({ id, names, address, ports, isDirect, shared }, index) => {
+    const number = kept[index] ?? claim(names) ?? freeNumber(id, VIRTUAL_HOSTS, taken);
     taken.add(number);
-    given.add(number);
-    const virtual = `198.19.${String(number >> 8)}.${String(number & 255)}`;
+    const virtual = virtualOf(number);
     const resolved = isDirect === true && address !== undefined ? address : virtual;
-    return [{ names, ports, node: address ?? '@node', virtual, resolved, shared }];
+    return { names, ports, node: address ?? '@node', virtual, resolved, shared };
   });
 }
 
 /**
  * Returns the hosts entries, DNS records and nftables rules with which containers reach these peers. `peers.direct` has
  * the nodes' own addresses, for containers that get no rules. The `internal` containers may not reach other machines.
+ * `earlierRecords` is as for `routesOf`.
  */
 export function peerFiles(
   routes: readonly Route[],
   containers: readonly PlannedContainer[] = [],
   internal: readonly string[] = [],
+  earlierRecords = '',
 ): readonly BundledFile[] {
   const routed = containers.filter(({ name }) => !internal.includes(name));
   const fixed = routes.flatMap(({ virtual, shared }) =>
@@ -95,6 +113,12 @@ export function peerFiles(
   });
   // The node's firewall decides on the other ports of a container on a shared network.
   const closed = routes.filter(({ shared }) => shared === undefined);
+  // A program may still send to a peer that has gone, and its packets would leave by the node's default route.
+  const inUse = new Set(routes.map(({ virtual }) => virtual));
+  const former = recordsIn(earlierRecords)
+    .map(({ number, names }) => ({ virtual: virtualOf(number), names }))
+    .filter(({ virtual }) => !inUse.has(virtual))
+    .slice(-FORMER_PEERS_MAX);
   const rules = `table ip robonet
 delete table ip robonet
 table ip robonet {
@@ -105,7 +129,7 @@ table ip robonet {
   }
   chain unpublished {
     type filter hook output priority 0
-    ${closed.map(({ virtual }) => `ip daddr ${virtual} reject`).join('\n    ')}
+    ${[...closed, ...former].map(({ virtual }) => `ip daddr ${virtual} reject`).join('\n    ')}
   }
   chain from_loopback {
     type nat hook postrouting priority 100
@@ -120,6 +144,7 @@ table ip robonet {
   return [
     file('peers.virtual', hosts('resolved', routes)),
     file('peers.records', records.join('')),
+    file('peers.former', former.map(({ virtual, names }) => `peer ${virtual}  ${names.join()}\n`).join('')),
     file('peers.direct', hosts('node', routes.filter(answersAtNode))),
     file('peers.nft', rules + addresses.required),
     file('peers.zones', peerZoneRules(routes) + addresses.optional),

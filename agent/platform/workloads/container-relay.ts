@@ -34,11 +34,14 @@ export function nodeRules(relayed: readonly RelayedAddress[]): Record<'node_rout
   const groups = relayed
     .filter(({ address }) => isIPv4(address))
     .flatMap(({ address, ports, relay }) =>
-      [...Map.groupBy(ports, ({ protocol }) => protocol)].map(([protocol, ranges]) => ({
-        protocol,
-        port: relay[protocol],
-        match: `ip daddr ${address} ${protocol} dport { ${ranges.map(rangeOf).join(', ')} }`,
-      })),
+      PROTOCOLS.flatMap((protocol) => {
+        const own = ports.filter((each) => each.protocol === protocol);
+        return [...Map.groupBy(own, ({ unlessLocal = false }) => unlessLocal)].map(([unlessLocal, ranges]) => {
+          const destination = `ip daddr ${address} ${protocol} dport { ${ranges.map(rangeOf).join(', ')} }`;
+          const match = unlessLocal ? `${destination} fib daddr type != local` : destination;
+          return { protocol, port: relay[protocol], match };
+        });
+      }),
     );
   return {
     node_routes: groups.map(({ match, port }) => `${match} ${targetOf(port)}`),

@@ -122,10 +122,15 @@ export interface Peer {
 /** The ports at `RELAY_HOST` on which the agent accepts one service's traffic for one destination. */
 export type RelayPorts = Readonly<Record<PortRange['protocol'], number>>;
 
+export interface RelayedPorts extends PortRange {
+  /** If true, the traffic bypasses the relay while this node has the address. */
+  readonly unlessLocal?: boolean;
+}
+
 /** The ports that services publish at an address of another node. Traffic to them goes through the relay. */
 export interface RelayedAddress {
   readonly address: string;
-  readonly ports: readonly PortRange[];
+  readonly ports: readonly RelayedPorts[];
   readonly relay: RelayPorts;
 }
 

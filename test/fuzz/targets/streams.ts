@@ -1,11 +1,12 @@
-/** Target of streams: any sequence of segments from a client. */
+/** Targets of streams between members: their segments, and the framing of what they carry. */
+import { type Datagram, frameOf, FrameReader } from '#agent/features/deploy/services/replicas/relay-datagrams.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { blockHeader, BlockReader, BULK_REQUEST_CODEC, BULK_RESPONSE_CODEC } from '#mesh/streams/bulk.ts';
 import { Multiplexer } from '#mesh/streams/multiplexer.ts';
 import { endOf, SEGMENT, SEGMENT_CODEC } from '#mesh/streams/segment.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
-import { promise } from '../promises.ts';
+import { promise, sameBytes } from '../promises.ts';
 
 function conversation(): Uint8Array {
   const all = new RmpWriter();
@@ -73,4 +74,25 @@ const bulk: FuzzTarget = {
   },
 };
 
-export const streamTargets: readonly FuzzTarget[] = [segments, bulk];
+const relayedDatagrams: FuzzTarget = {
+  name: 'relayed-datagrams',
+  promise: 'the datagrams are exactly the complete frames of the stream, however it arrives',
+  bytesMax: 1_024,
+  seeds: () => [
+    Buffer.concat([0, 3, 300].map((length) => frameOf({ flow: '127.1.2.3', payload: Buffer.alloc(length, 7) }))),
+    Uint8Array.of(127, 1, 2, 3, 255, 255, 7),
+  ],
+  run: (input) => {
+    const reader = new FrameReader();
+    const datagrams: Datagram[] = [];
+    const size = 1 + (input.length % 13);
+    for (let at = 0; at < input.length; at += size) datagrams.push(...reader.read(input.subarray(at, at + size)));
+    const framed = Buffer.concat(datagrams.map(frameOf));
+    sameBytes(framed, input.subarray(0, framed.length), 'a datagram differs from the input');
+    const rest = Buffer.from(input.subarray(framed.length));
+    promise(rest.length < 6 || rest.length < 6 + rest.readUInt16BE(4), 'a complete frame was held back');
+    return datagrams.length > 0;
+  },
+};
+
+export const streamTargets: readonly FuzzTarget[] = [segments, bulk, relayedDatagrams];

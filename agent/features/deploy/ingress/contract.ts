@@ -211,6 +211,8 @@ export interface Ingress {
   linksOf(publication: Publication): string[];
   /** Where a container of this node reaches each published host. An undefined address is this node. */
   hosts(): readonly { readonly host: string; readonly service: string | null; readonly address: string | undefined }[];
+  /** The IPv4 addresses that a node has on LANs. Empty unless the node is a proxy. */
+  addressesOf(node: string): readonly string[];
   /** Replaces the published services, and the ports that replicas need on this node. */
   setServices(
     publications: readonly Publication[],

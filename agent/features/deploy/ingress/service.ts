@@ -93,6 +93,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
           // Additional domains are left out, because they could be any host on the internet.
           return hostsOf({ ...each, domains: [] }).map((host) => ({ host, service: each.service, address }));
         }),
+      addressesOf: (node) => directory.recordOf(node)?.addresses ?? [],
       check: (wanted) => checkPublication(platform, directory, wanted),
       drain: async (service) => {
         await gateway.takeOver();

@@ -193,6 +193,11 @@ export class Publisher {
     );
   }
 
+  /** Returns the LAN addresses that a node's proxy has announced. */
+  addressesOf(node: string): readonly string[] {
+    return this.#ingress?.addressesOf(node) ?? [];
+  }
+
   /** Returns the service's current definition, or its last definition if the service is stopped. */
   #lastSpecOf(name: string): ServiceSpec | undefined {
     const current = this.#records.definitions.local.get(name)?.value.spec;

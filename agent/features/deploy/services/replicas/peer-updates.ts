@@ -9,8 +9,16 @@ import { SECOND } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { presenceOn } from '../cluster/presence.ts';
 import { addsOnlyPublishedNames, peersOf, type PlacedService } from './peers.ts';
-import { LingeringPorts, openPortsOf, type RemotePorts } from './published-ports.ts';
+import {
+  type LanNode,
+  LingeringPorts,
+  openPortsOf,
+  type PublishingService,
+  type RemotePorts,
+  remotePortsOf,
+} from './published-ports.ts';
 import type { Relay } from './relay.ts';
+import { hostOf } from '../public/addresses.ts';
 import { isolationOf, joinedBy, neighboursOf } from '../public/networks.ts';
 import type { Assignment, Placement } from '../records/records.ts';
 
@@ -192,7 +200,11 @@ function directoryOf(parts: Parts): Directory {
     service,
     address: address ?? addresses.get(service),
   }));
-  const remotePorts = others.flatMap((other) => remotePortsOf(parts, other, publications.get(other.name)));
+  const lanNodes = lanNodesOf(parts);
+  const publishing = others.flatMap(
+    (other) => publishingOf(parts, other, publications.get(other.name), lanNodes) ?? [],
+  );
+  const remotePorts = remotePortsOf(publishing, [...lanNodes.values()]);
   return { published, others, lanAddress: lansOf()[0]?.address, remotePorts };
 }
 
@@ -213,20 +225,39 @@ function nearestReplica(
   return own ?? replicas.find(({ node }) => nodes.isOnline(node)) ?? replicas[0];
 }
 
-/** Returns a service's ports at the address that its names lead to, and at its floating address, if that is another node. */
-function remotePortsOf(
-  { platform, nodes, records }: Parts,
-  { name: service, spec, address, node }: PlacedService,
-  publication: Publication | undefined,
-): readonly RemotePorts[] {
-  // The link of a remote device has the address of a router.
-  if (node === undefined || isRemote(nodes.find(node)) || isRemote(platform.members.self())) return [];
-  const backend = publication?.backends.find((each) => each.node === node);
-  // A version does not include `publish`.
-  const { publish } = records.definitions.local.get(service)?.value.spec ?? {};
-  return openPortsOf(service, { ...spec, publish }, backend).flatMap(({ bound, ...ports }) =>
-    (bound === undefined ? [address, publication?.address] : [bound])
-      .filter((each): each is string => isIPv4(each ?? ''))
-      .map((each) => ({ ...ports, address: each, service, node, isFloating: each === publication?.address })),
+/** Returns the members by identity, without remote devices, whose links have the address of a router. */
+function lanNodesOf({ platform: { members }, nodes, publisher }: Parts): ReadonlyMap<string, LanNode> {
+  if (isRemote(members.self())) return new Map();
+  const local = members.list().filter((member) => member.liveness !== 'left' && !isRemote(member));
+  return new Map(
+    local.map((member) => {
+      const { aid, self: isSelf } = member;
+      const known = isSelf ? lansOf().map(({ address }) => address) : [hostOf(member), ...publisher.addressesOf(aid)];
+      const addresses = [...new Set(known)].filter((address) => isIPv4(address)).toSorted();
+      return [aid, { aid, addresses, isSelf, isOnline: nodes.isOnline(aid) }];
+    }),
   );
+}
+
+/** Returns undefined for a service that runs only outside this node's LAN. */
+function publishingOf(
+  { platform, nodes, records }: Parts,
+  { name, spec, node: preferred = platform.members.self().aid }: PlacedService,
+  publication: Publication | undefined,
+  lanNodes: ReadonlyMap<string, LanNode>,
+): PublishingService | undefined {
+  const { versions } = records.placementOf(name);
+  // A version does not include `publish`.
+  const { publish } = records.definitions.local.get(name)?.value.spec ?? {};
+  const placed = nodes.replicasOf(name).toSorted((a, b) => Number(b.node === preferred) - Number(a.node === preferred));
+  const replicas = placed.flatMap(({ node: aid, version }) => {
+    const node = lanNodes.get(aid);
+    const backend = publication?.backends.find((each) => each.node === aid);
+    return node === undefined
+      ? []
+      : { node, ports: openPortsOf(name, { ...(versions[version] ?? spec), publish }, backend) };
+  });
+  if (lanNodes.size === 0 || (placed.length > 0 && replicas.length === 0)) return undefined;
+  const ports = replicas[0]?.ports ?? openPortsOf(name, { ...spec, publish });
+  return { service: name, ports, floatingAddress: publication?.address, replicas };
 }

@@ -1,6 +1,8 @@
 /** The ports that services publish on other nodes, to which this node's containers connect through the relay. Pure. */
+import { isIPv4 } from 'node:net';
 import { HTTP_PORT, type Port, type Publication } from '#agent/features/deploy/ingress/public/publication.ts';
 import { isLoopback, type PortRange } from '#agent/platform/workloads/container-spec.ts';
+import type { RelayedPorts } from '#agent/platform/workloads/containers.ts';
 import { SECOND } from '#core/time/time.ts';
 import { publicationFor } from '../cluster/endpoints.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -11,15 +13,31 @@ const LINGER_MS = 10 * SECOND;
 export interface OpenPorts extends PortRange {
   /** The only address on which the ports are published. */
   readonly bound?: string | undefined;
+  /** True if the proxy of every node forwards the ports to a replica. */
+  readonly isForwarded?: boolean;
 }
 
-export interface RemotePorts extends PortRange {
+export interface RemotePorts extends RelayedPorts {
   readonly address: string;
   readonly service: string;
-  /** The node that has the ports. Undefined for a short while after the service has left it. */
+  /** The node whose agent takes the traffic. Undefined if the ports are closed. */
   readonly node: string | undefined;
-  /** True for a floating address, which moves with the service, and to which no name leads. */
-  readonly isFloating?: boolean;
+}
+
+/** A member on this node's LAN. */
+export interface LanNode {
+  readonly aid: string;
+  readonly addresses: readonly string[];
+  readonly isSelf: boolean;
+  readonly isOnline: boolean;
+}
+
+export interface PublishingService {
+  readonly service: string;
+  readonly ports: readonly OpenPorts[];
+  readonly floatingAddress: string | undefined;
+  /** The replica that this node's containers prefer comes first. */
+  readonly replicas: readonly { readonly node: LanNode; readonly ports: readonly OpenPorts[] }[];
 }
 
 export const includesPort = ({ first, count, protocol }: PortRange, wanted: Port): boolean =>
@@ -41,14 +59,88 @@ export function openPortsOf(
     );
   const { hasHttp = false, ports: forwarded = [] } = spec.publish === undefined ? {} : publicationFor(name, spec);
   const onHost = backend?.avoidsLoopback === true ? backend.http : undefined;
-  const tcp = [spec.port, onHost, hasHttp || onHost !== undefined ? HTTP_PORT : undefined]
+  const ofProgram = [spec.port, onHost]
     .filter((port) => port !== undefined)
-    .map((port): Port => ({ port, protocol: 'tcp' }));
-  return [...own, ...[...tcp, ...forwarded].map(({ port, protocol }) => ({ first: port, count: 1, protocol }))];
+    .map((first): OpenPorts => ({ first, count: 1, protocol: 'tcp' }));
+  const web: readonly Port[] = hasHttp || onHost !== undefined ? [{ port: HTTP_PORT, protocol: 'tcp' }] : [];
+  const ofProxy = [...web, ...forwarded].map(({ port, protocol }) => ({
+    first: port,
+    count: 1,
+    protocol,
+    isForwarded: true,
+  }));
+  return [...own, ...ofProgram, ...ofProxy];
 }
 
 /**
- * Remembers the ports that a service has just left. Its names still lead there until they are renewed, and a datagram
+ * Whether a client's data for these ports crosses the LAN even to a node without a replica. TCP sends none to a closed
+ * port, but UDP does.
+ */
+export const isSentToAnyNode = ({ protocol, isForwarded = false, bound }: OpenPorts): boolean =>
+  bound === undefined && (protocol === 'udp' || isForwarded);
+
+/** Returns each address and port at which a container could send data for a service off this node, without duplicates. */
+export function remotePortsOf(
+  services: readonly PublishingService[],
+  nodes: readonly LanNode[],
+): readonly RemotePorts[] {
+  // An offline node's address may have passed to another node.
+  const ordered = nodes.toSorted((a, b) => Number(b.isOnline) - Number(a.isOnline));
+  const all = [
+    ...services.flatMap(atReplicas),
+    ...services.flatMap(atFloatingAddress),
+    ...ordered.flatMap((node) => services.flatMap((service) => atNodeWithoutReplica(service, node))),
+  ];
+  const unique = new Map<string, RemotePorts>();
+  for (const ports of all) if (isIPv4(ports.address)) unique.getOrInsert(keyOf(ports), ports);
+  return [...unique.values()];
+}
+
+const keyOf = ({ address, protocol, first, count }: RemotePorts): string => [address, protocol, first, count].join();
+
+function routed(
+  service: string,
+  { first, count, protocol }: OpenPorts,
+  addresses: readonly string[],
+  node: LanNode | undefined,
+): RemotePorts[] {
+  const unlessLocal = node?.isSelf ?? true;
+  return addresses.map((address) => ({ first, count, protocol, unlessLocal, address, service, node: node?.aid }));
+}
+
+const atReplicas = ({ service, replicas }: PublishingService): RemotePorts[] =>
+  replicas
+    .filter(({ node }) => !node.isSelf)
+    .flatMap(({ node, ports }) =>
+      ports.flatMap((each) => routed(service, each, each.bound === undefined ? node.addresses : [each.bound], node)),
+    );
+
+/** The address follows a move only after a while, so it may be on another node although the replica is on this one. */
+function atFloatingAddress({ service, ports, floatingAddress, replicas }: PublishingService): RemotePorts[] {
+  if (floatingAddress === undefined) return [];
+  return ports
+    .filter(({ bound }) => bound === undefined)
+    .flatMap((each) => routed(service, each, [floatingAddress], replicas[0]?.node));
+}
+
+/** The traffic goes to the node that it was sent to, because a program outside the mesh may have the port there. */
+function atNodeWithoutReplica({ service, ports, replicas }: PublishingService, node: LanNode): RemotePorts[] {
+  if (replicas.some((replica) => replica.node.aid === node.aid)) return [];
+  const preferred = replicas[0]?.node;
+  return ports.flatMap((each) => {
+    const isUdp = each.protocol === 'udp';
+    // A proxy forwards UDP unencrypted, even this node's.
+    if (isUdp && each.isForwarded === true && preferred !== undefined)
+      return routed(service, each, node.addresses, preferred);
+    if (node.isSelf || !(isUdp || node.isOnline)) return [];
+    if (isSentToAnyNode(each)) return routed(service, each, node.addresses, node);
+    const closed = node.addresses.filter((address) => isUdp && address === each.bound);
+    return routed(service, each, closed, undefined);
+  });
+}
+
+/**
+ * Remembers the ports that a service has just left. Its names still lead there until they are renewed, and traffic
  * that no rule caught would cross the LAN readable.
  */
 export class LingeringPorts {
@@ -57,17 +149,15 @@ export class LingeringPorts {
 
   /** Returns the present ports, followed by those that went a short while ago. */
   update(present: readonly RemotePorts[], now: number): readonly RemotePorts[] {
-    const keyOf = ({ address, protocol, first, count }: RemotePorts): string =>
-      [address, protocol, first, count].join();
     const keys = new Set(present.map(keyOf));
     const gone: RemotePorts[] = [];
     for (const [key, entry] of this.#known) {
       if (keys.has(key)) continue;
       entry.goneAt ??= now;
       if (now - entry.goneAt >= LINGER_MS) this.#known.delete(key);
-      else gone.push({ ...entry.ports, node: undefined });
+      else gone.push({ ...entry.ports, node: undefined, unlessLocal: true });
     }
-    for (const ports of present) if (ports.isFloating !== true) this.#known.set(keyOf(ports), { ports });
+    for (const ports of present) this.#known.set(keyOf(ports), { ports });
     return [...present, ...gone];
   }
 }

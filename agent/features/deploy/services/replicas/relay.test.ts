@@ -6,9 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
 import { bind } from '#agent/platform/workloads/ports.ts';
 import { SPEC_FORMAT } from '../public/spec.ts';
-import { LingeringPorts } from './published-ports.ts';
 import { Relay } from './relay.ts';
-import { frameOf, FrameReader } from './relay-datagrams.ts';
+import { frameOf } from './relay-datagrams.ts';
 import { connectForRelay } from './relay-target.ts';
 
 const placed = (node, containers) => ({ replicas: [{ node, version: '1' }], versions: { 1: { containers } } });
@@ -21,16 +20,17 @@ const PLACEMENTS = {
       ports: [
         { host: 8_000, container: 80 },
         { host: 514, container: 514, protocol: 'udp', address: '192.0.2.2' },
+        { host: 8_125, container: 8_125, protocol: 'udp' },
       ],
     },
     db: { networks: ['back'], ports: [{ host: 5_432, container: 5_432, address: '127.0.0.1' }] },
   }),
 };
 const placementOf = (name) => PLACEMENTS[name] ?? { replicas: [], versions: {} };
-const partsOfServer = (addressOf = async () => '127.0.0.1') => ({
+const partsOfServer = (addressOf = async () => '127.0.0.1', aid = 'b') => ({
   records: { placementOf, definitions: { local: new Map() } },
   nodes: { replicasOf: (name) => placementOf(name).replicas },
-  platform: { members: { self: () => ({ aid: 'b' }) }, workloads: { containers: { addressOf } } },
+  platform: { members: { self: () => ({ aid }) }, workloads: { containers: { addressOf } } },
 });
 const request = { client: 'proxy', name: 'wiki', container: 'web', port: 1 };
 
@@ -55,6 +55,16 @@ describe('a port of the node', () => {
     ['is published with the other protocol', 'a', 8_000, 'udp'],
   ])('is refused if it %s', (_case, ...words) => expect(open(...words)).rejects.toThrow('does not publish'));
 
+  test.each([
+    ['a TCP port', 8_000, 'tcp'],
+    ['a UDP port that is bound to an address of the replica', 514, 'udp'],
+    ['a UDP port that the service does not publish', 53, 'udp'],
+  ])('without a replica is refused for %s', (_case, port, protocol) =>
+    expect(
+      connectForRelay(partsOfServer(undefined, 'c'), 'a', { client: 'stranger', name: 'wiki', port, protocol }),
+    ).rejects.toThrow('does not publish'),
+  );
+
   test('is open only to a node that runs the client', async () => {
     (await open('a', 514, 'udp')).destroy();
     await expect(open('c', 514, 'udp')).rejects.toThrow('does not publish');
@@ -72,30 +82,6 @@ test('a UDP stream ends once its container has another address', async () => {
   expect(await once(target, 'error')).toMatchObject([{ message: 'wiki has a new address' }]);
 });
 
-test.each([1, 2, 7, 1_000, 100_000])(
-  'datagrams keep their bounds in a stream that arrives in pieces of %i bytes',
-  (size) => {
-    const datagrams = [0, 1, 255, 256, size > 7 ? 65_507 : 300].map((length) => ({
-      flow: `127.0.${length & 255}.2`,
-      payload: Buffer.alloc(length, length),
-    }));
-    const bytes = Buffer.concat(datagrams.map(frameOf));
-    const reader = new FrameReader();
-    const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
-      bytes.subarray(at * size, (at + 1) * size),
-    );
-    expect(pieces.flatMap((piece) => reader.read(piece))).toEqual(datagrams);
-  },
-);
-
-test('the ports that a service has left stay closed for a while, except at its floating address', () => {
-  const lingering = new LingeringPorts();
-  const on = (node, address) => ({ first: 514, count: 1, protocol: 'udp', service: 'logs', node, address });
-  lingering.update([on('b', '192.0.2.2'), { ...on('b', '192.0.2.50'), isFloating: true }], 0);
-  expect(lingering.update([on('c', '192.0.2.3')], 5_000)).toEqual([on('c', '192.0.2.3'), on(undefined, '192.0.2.2')]);
-  expect(lingering.update([on('c', '192.0.2.3')], 15_000)).toEqual([on('c', '192.0.2.3')]);
-});
-
 describe('the relay', () => {
   const peerOn = (node, container = 'web') => ({
     names: [container],
@@ -103,7 +89,7 @@ describe('the relay', () => {
   });
 
   /** The TCP backend answers once its client has sent everything. The UDP backend answers each datagram. */
-  async function start(peer = peerOn('b')) {
+  async function start(peer = peerOn('b'), server = partsOfServer()) {
     const backend = createServer({ allowHalfOpen: true }, (socket) => {
       let received = '';
       socket.on('data', (bytes) => {
@@ -119,15 +105,16 @@ describe('the relay', () => {
     const nodes = {
       isOnline: () => true,
       nameOf: (node) => node,
-      find: () => ({ incarnation: 1 }),
+      find: () => ({ incarnation: 1, capabilities: { agentVersion: '1.0.0' } }),
       reports: () => async () => ({ specFormat: SPEC_FORMAT }),
     };
     const open = vi.fn(async function* (_node, _name, input, context) {
-      yield* serveTunnel(await connectForRelay(partsOfServer(), 'a', input), context);
+      yield* serveTunnel(await connectForRelay(server, 'a', input), context);
     });
     const containers = { guardsRelay: vi.fn(async () => true) };
     const platform = {
       clock: { mono: () => 0 },
+      members: { self: () => ({ capabilities: { agentVersion: '1.0.0' } }) },
       machine: { use: () => ({ open: bind }) },
       streams: { open },
       workloads: { containers },
@@ -215,6 +202,32 @@ describe('the relay', () => {
     await expect(text(dial())).rejects.toThrow('ECONNRESET');
     expect(relay.problems()).toMatchObject([{ text: expect.stringContaining('proxy cannot connect to wiki on b') }]);
     await text(dial(undefined, await serve(peerOn('b'))).end());
+    expect(relay.problems()).toEqual([]);
+  });
+
+  test('resets a connection to a container that is not running, as during a reboot, and reports no problem', async () => {
+    const { dial, relay } = await start(
+      peerOn('b'),
+      partsOfServer(async () => undefined),
+    );
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    expect(relay.problems()).toEqual([]);
+  });
+
+  test.each([
+    ['1.0.0', false],
+    ['0.9.0', true],
+  ])('advises an update only if the releases differ: the other node runs %s', async (agentVersion, isAdvised) => {
+    const { dial, relay, nodes } = await start(peerOn('b', 'db'));
+    nodes.find = () => ({ capabilities: { agentVersion } });
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    expect(relay.problems().map((problem) => JSON.stringify(problem).includes('Update'))).toEqual([isAdvised]);
+  });
+
+  test('no longer reports a declined connection once that node is offline', async () => {
+    const { dial, relay, nodes } = await start(peerOn('b', 'db'));
+    await expect(text(dial())).rejects.toThrow('ECONNRESET');
+    nodes.isOnline = () => false;
     expect(relay.problems()).toEqual([]);
   });
 

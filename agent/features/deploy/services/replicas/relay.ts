@@ -83,7 +83,7 @@ export class Relay {
     });
     const relayed = [...Map.groupBy(published, ({ address }) => address)].map(async ([address, own]) => ({
       address,
-      ports: own.map(({ first, count, protocol }) => ({ first, count, protocol })),
+      ports: own.map(({ first, count, protocol, unlessLocal = false }) => ({ first, count, protocol, unlessLocal })),
       relay: await listenFor(address, { published: own }),
     }));
     for (const key of unused) closeRoute(routes, key);
@@ -108,12 +108,13 @@ export class Relay {
   }
 
   problems(): readonly Problem[] {
-    const now = this.#parts.platform.clock.mono();
+    const { platform, nodes } = this.#parts;
+    const now = platform.clock.mono();
     for (const [key, { at, node, request }] of this.#failures) {
       const isThere = this.#placesFor(request.client).some(
         (each) => each.service === request.name && each.node === node,
       );
-      if (!isThere || now - at > LIMITS.relayProblemMs) this.#failures.delete(key);
+      if (!isThere || !nodes.isOnline(node) || now - at > LIMITS.relayProblemMs) this.#failures.delete(key);
     }
     return [...this.#failures.values()].map(({ problem }) => problem);
   }
@@ -204,12 +205,16 @@ export class Relay {
   #report(node: string, request: RelayRequest, cause: string): Error {
     const { platform, nodes } = this.#parts;
     const { client, name } = request;
+    const [own, theirs] = [platform.members.self(), nodes.find(node)].map((each) => each?.capabilities?.agentVersion);
+    const runsOtherRelease = own !== undefined && theirs !== undefined && own !== theirs;
     const problem: Problem = {
       code: 'SERVICE_PEER_UNREACHABLE',
       severity: 'warning',
       subject: client,
       text: `${client} cannot connect to ${name} on ${nodes.nameOf(node)}: ${cause}`,
-      ...advise`Update both nodes if they run different releases. ${inTerminal('Otherwise run both apps on one node (see `--on` in `robonet app up --help`).')}`,
+      ...(runsOtherRelease
+        ? advise`The two nodes run the releases ${own} and ${theirs}. Update the older one.`
+        : advise`If this continues, run both apps on one node. ${inTerminal('See `--on` in `robonet app up --help`.')}`),
     };
     this.#failures.set(keyOf(request), { at: platform.clock.mono(), node, request, problem });
     return new Error(problem.text);
