@@ -4,7 +4,7 @@
  * run containers, mount loop devices and change its network. In each case the machine is one PID namespace, so killing its PID 1 is pulling its plug.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { waitFor } from '../wait-for.ts';
 import { killCgroups, makeCgroups, removeCgroups } from './cgroup.ts';
@@ -66,7 +66,29 @@ export async function powerOn(options: PowerOptions): Promise<Machine> {
       return pid !== undefined && existsSync(`/proc/${pid}/root/run/sshd.pid`) ? pid : undefined;
     },
   );
+  const resuming = setInterval(() => resumeCommands(ready.value), 500).unref();
+  launcher.once('exit', () => clearInterval(resuming));
   return { pid: ready.value, launcher, cgroups };
+}
+
+/**
+ * Resumes the commands that tests still run in a machine whose PID 1 is exiting. At the end of a shutdown, systemd stops
+ * every process, and `nsenter` then stops itself too. PID 1 cannot exit until `nsenter` has reaped its child.
+ */
+function resumeCommands(init: number): void {
+  const isExiting = !existsSync(`/proc/${init}/root/`);
+  if (!isExiting) return;
+  for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger))
+    if (commandLineOf(pid).startsWith(`nsenter\0-t\0${init}\0`)) kill(pid, 'SIGCONT');
+}
+
+function commandLineOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  } catch {
+    // The process has ended.
+    return '';
+  }
 }
 
 /** Ends the machine from one moment to the next; nothing in it gets a chance to say goodbye. */
