@@ -41,7 +41,9 @@ async function itemOf(
   const records = new Records(platform.store);
   const holder = spec.volumes === undefined ? undefined : (await platform.use('volumes')).holderOf(name)?.node;
   const node = holder ?? records.placementOf(name).replicas[0]?.node ?? spec.on[0] ?? '';
-  const nodeName = members.get(node)?.name ?? '';
+  // The node on which an app is restored becomes its home. Host paths are restored where they were.
+  const home = dataPathsOf(spec).length === 0 ? records.placementOf(name).home?.node : undefined;
+  const nodeName = members.get(home ?? node)?.name ?? '';
   const isEncrypted = spec.sealed !== undefined;
   const bundles = isEncrypted ? [UNDECRYPTED] : bundlesOf(spec);
   const blobs: { id: string; on?: string[] }[] = bundles.map((digest) => ({ id: blobId('files', name, digest) }));

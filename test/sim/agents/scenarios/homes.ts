@@ -6,16 +6,19 @@ import { awaitProblem, solve } from '../first-remedy.ts';
 import type { SimMachine } from '../machine.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
-import { Owner } from '../owner.ts';
+import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
 
 const MINUTE = 60_000;
 
-/** Deploys an app without volumes. */
-async function deploy(world: World, name: string, settings = {}): Promise<void> {
-  const web = { image: IMAGE, restart: 'always', ports: ['8081:8080'] };
+/** Deploys an app, which has no volumes unless `container` names one. */
+async function deploy(world: World, name: string, container = {}): Promise<void> {
+  const web = { image: IMAGE, restart: 'always', ports: ['8081:8080'], ...container };
   mkdirSync(`${SHARED_FOLDER}/${name}`, { recursive: true });
-  writeFileSync(`${SHARED_FOLDER}/${name}/compose.yaml`, JSON.stringify({ services: { web }, 'x-robonet': settings }));
+  writeFileSync(
+    `${SHARED_FOLDER}/${name}/compose.yaml`,
+    JSON.stringify({ services: { web }, ...(web.volumes && { volumes: { data: {} } }) }),
+  );
   await world.must(`app up ${SHARED_FOLDER}/${name} --yes`);
 }
 
@@ -138,6 +141,32 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('node drain c --undo');
     assert(!(await world.until(() => hosts().includes(home), 90_000)));
     assert.doesNotMatch(await said(world, 'status --json'), /SERVICE_ADDRESS_CHANGED/);
+  },
+
+  async 'apps that are renamed, or removed and deployed again, while away from their home node return to it'(world) {
+    await Owner.setUp(world, 3, 0);
+    const home = world.machines[2];
+    const deployNotes = () => deploy(world, 'notes', { ports: ['8082:8080'], volumes: ['data:/data'] });
+    const deployBlog = () => deploy(world, 'blog', { ports: ['8083:8080'] });
+    await deploy(world, 'dns');
+    await deployNotes();
+    await deployBlog();
+    await sleep(10_000);
+    for (const name of ['dns', 'notes', 'blog']) await world.must(`app move ${name} c`);
+    await sleep(10_000);
+    await world.must('node drain c --yes');
+    await world.must(`backup run ${BACKUP} --system-disk`);
+    await world.must('app rename dns filter --yes');
+    await world.must('app rename notes wiki --yes');
+    await world.must('app down blog');
+    await deployBlog();
+    await world.must('node drain c --undo');
+    const away = () => ['filter', 'wiki', 'blog'].filter((name) => home.programs(name).length === 0);
+    await world.until(() => away().length === 0, 2 * MINUTE);
+    assert.deepEqual(away(), []);
+
+    await world.must('app down wiki');
+    assert.match(await said(world, `backup restore notes --from ${BACKUP} --dry-run`), /\bon c\b/);
   },
 
   async 'an app does not return to a node whose disk has failed, and status fails until the owner moves it'(world) {

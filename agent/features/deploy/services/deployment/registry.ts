@@ -27,7 +27,7 @@ import { usesWebPort } from '../cluster/endpoints.ts';
 import { sharersOf } from '../cluster/shared-address.ts';
 import { requireReadable } from '../cluster/spec-format.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { subjectOf } from '../cluster/permissions.ts';
+import { type Approved, subjectOf } from '../cluster/permissions.ts';
 import { hiddenInPlan } from '../cluster/value-access.ts';
 import { withoutSecret } from '../cluster/rank-nodes.ts';
 import {
@@ -36,16 +36,19 @@ import {
   type LastDeployment,
   type SourceReference,
   type Definition,
+  awaitedHomeOf,
   KEYS,
   describeRestore,
   putDefinition,
   putHistory,
+  putPlacement,
+  UNPLACED,
 } from '../records/records.ts';
 import { isUnversioned, type Overrides, withSettingsOf } from '../records/overrides.ts';
 import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
 import type { Succession } from './draft.ts';
 import { confirmUpdate } from './delegate-updates.ts';
-import { endingOf, putFallback, removedVersion } from './removed-version.ts';
+import { endingOf, fallbackOf, removedVersion } from './removed-version.ts';
 import { awaitReturnedFolders } from './returned-folders.ts';
 import { replacedSources } from './replaced-sources.ts';
 import { hasVolumes } from '../data/volume-link.ts';
@@ -215,7 +218,7 @@ export class Registry {
     writes.push(
       ...(succession?.own.writes ?? []),
       ...(delegated ?? []),
-      ...fallbacks.map((fallback) => putFallback(name, fallback, key)),
+      ...(succession === undefined ? this.#resumedPlacement(request, fallbacks[0]) : []),
       ...(staysPlain ? [] : permissions.protect(name, spec, by)),
       this.#putDeployment(request, spec, by),
       putDefinition(name, definition, key),
@@ -393,12 +396,26 @@ export class Registry {
       },
       replaced: replacedSources(this.#parts, name, source, by),
       sources: keptSources(all, needed, failed),
-      dockerNode: moveIn === undefined ? records.deploymentsOf(name).dockerNode : moveIn.node,
+      dockerNode: moveIn === undefined ? records.deploymentsOf(succession?.from ?? name).dockerNode : moveIn.node,
       folderNode: folderNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).folderNode : undefined),
       overrides: overrides ?? records.deploymentsOf(name).overrides,
       formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };
     return { kind: 'put', key: KEYS.deployments + name, value };
+  }
+
+  /** Returns the write with which a service that is deployed again keeps what it had before its removal. */
+  #resumedPlacement({ name, moveIn }: Request, fallback: Approved | undefined): Write<unknown>[] {
+    const { records } = this.#parts;
+    const home = moveIn === undefined ? records.deploymentsOf(name).formerHome : undefined;
+    if (fallback === undefined && home === undefined) return [];
+    return [
+      putPlacement(
+        name,
+        { ...UNPLACED, ...(fallback && fallbackOf(fallback)), ...(home && { home }) },
+        records.keyOf(name),
+      ),
+    ];
   }
 
   #hostsOf(name: string): string[] {
@@ -426,6 +443,7 @@ export class Registry {
       .entries.filter(({ key }) => records.definitions.local.get(key) === undefined)
       .filter(({ key }) => permissions.isProtected(key) === permissions.isProtected(name));
     const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
+    const formerHome = awaitedHomeOf(records.placementOf(name));
     const keys = [
       KEYS.definitions + name,
       KEYS.placements + name,
@@ -439,7 +457,7 @@ export class Registry {
         {
           kind: 'put',
           key: KEYS.deployments + name,
-          value: { ...records.deploymentsOf(name), formerNodes: this.#formerNodesOf(name) },
+          value: { ...records.deploymentsOf(name), formerNodes: this.#formerNodesOf(name), formerHome },
         },
         ...permissions.protect(name, null, by),
       ],

@@ -1,14 +1,12 @@
 /** An app that is removed, changed and deployed again on the same volumes is updated like one that kept running. */
 import type { ServiceSpec } from '../public/spec.ts';
 import { isPrivileged, versionOf, withdraws } from '../public/versions.ts';
-import type { Write } from '#mesh/store/types.ts';
 import type { Ending } from '../records/history.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Approved } from '../cluster/permissions.ts';
 import { rankNodes } from '../cluster/rank-nodes.ts';
-import { putPlacement, UNPLACED } from '../records/records.ts';
+import type { Placement } from '../records/records.ts';
 import { hasVolumes } from '../data/volume-link.ts';
-import type { DataKey } from '#agent/features/security/secrets/contract.ts';
 
 /** Returns the state of a service that is kept in the history entry of its removal. */
 export function endingOf({ records, volumes }: Parts, name: string): Ending {
@@ -32,17 +30,8 @@ export function removedVersion(parts: Parts, name: string, next: ServiceSpec): S
   return rankNodes(parts, name, spec).length > 0 ? { ...spec, replicas: 1 } : undefined;
 }
 
-/** Returns the write that makes a removed version the last healthy version of the new definition. */
-export function putFallback(name: string, { spec, author }: Approved, key: DataKey | undefined): Write<unknown> {
+/** Returns the fields that make a removed version the last healthy version of the new definition. */
+export function fallbackOf({ spec, author }: Approved): Pick<Placement, 'proven' | 'versions' | 'authors'> {
   const version = versionOf(spec);
-  return putPlacement(
-    name,
-    {
-      ...UNPLACED,
-      proven: [version],
-      versions: { [version]: spec },
-      authors: { [version]: author },
-    },
-    key,
-  );
+  return { proven: [version], versions: { [version]: spec }, authors: { [version]: author } };
 }

@@ -11,7 +11,7 @@ import { refused } from '../public/errors.ts';
 import { hasImageVolume, hasWritableCopy } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf } from '../public/versions.ts';
-import { KEYS, putPlacement, UNPLACED } from '../records/records.ts';
+import { awaitedHomeOf, KEYS, putPlacement, UNPLACED } from '../records/records.ts';
 import { wholeSource } from '../records/stored-source.ts';
 import { carrySource } from './compose.ts';
 import { lastSpecOf } from './data-effects.ts';
@@ -122,7 +122,8 @@ function successionOf(
 ): Succession {
   const entry = records.definitions.local.get(from);
   const previous = entry?.value.previous ?? null;
-  const { lastNodes = [], stoppedOn, proven, failed } = records.placementOf(from);
+  const placement = records.placementOf(from);
+  const { lastNodes = [], stoppedOn, proven, failed } = placement;
   const history = records.historyOf(from);
   const specs = history.flatMap(({ spec }) => spec ?? []);
   const versions = new Map(specs.map((spec) => [versionOf(spec), versionOf(rename(spec))]));
@@ -130,12 +131,15 @@ function successionOf(
   // No earlier version is approved under the new name, so none can take the place of one that fails.
   const isHealthy = entry !== undefined && proven[0] === versionOf(entry.value.spec);
   const outcomes = isHealthy ? { proven: carried(proven), failed: carried(failed) } : {};
+  const away = entry === undefined ? records.deploymentsOf(from).formerHome : awaitedHomeOf(placement);
+  const home = away && { ...away, crashedVersion: versions.get(away.crashedVersion ?? '') };
+  const kept = { ...outcomes, lastNodes, ...(stoppedOn && { stoppedOn }), ...(home && { home }) };
   const earlierKeys = [KEYS.definitions, KEYS.placements, KEYS.histories, KEYS.deployments, KEYS.sealings];
   const writes: Write<unknown>[] = [
     ...earlierKeys.map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + from })),
     ...permissions.withdraw(from, null),
-    // The app starts where it ran, so that it keeps its address.
-    putPlacement(name, { ...UNPLACED, ...outcomes, lastNodes, ...(stoppedOn && { stoppedOn }) }, records.keyOf(name)),
+    // The app starts where it ran, so that it keeps its address, and returns to its home if it is away.
+    putPlacement(name, { ...UNPLACED, ...kept }, records.keyOf(name)),
   ];
   if (permissions.isProtected(from)) writes.push({ kind: 'put', key: PROTECTED_KEYS + name, value: true });
   return {

@@ -16,7 +16,7 @@ import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
 import { type RolloutStatus, rolloutStatus } from './rollout-status.ts';
-import { home } from '../placement/home.ts';
+import { type Home, home } from '../placement/home.ts';
 import { overrides } from './overrides.ts';
 import { describeSnapshot } from '#agent/features/deploy/volumes/public/describe-snapshot.ts';
 import type { DataKey, DataKeys } from '#agent/features/security/secrets/contract.ts';
@@ -128,6 +128,13 @@ export const placement = z.object({
 });
 export type Placement = z.infer<typeof placement>;
 
+/** Returns the home of a service that runs elsewhere, or did when it was stopped. The scheduler finds out anew why. */
+export function awaitedHomeOf({ home: present, replicas, lastNodes = [] }: Placement): Home | undefined {
+  if (present === undefined) return undefined;
+  const { absence: _outdated, ...awaited } = present;
+  return [...lastNodes, ...replicas.map(({ node }) => node)].includes(present.node) ? undefined : awaited;
+}
+
 export const UNPLACED: Placement = {
   replicas: [],
   versions: {},
@@ -211,6 +218,8 @@ export const deployments = z.object({
   overrides: overrides.optional(),
   /** The nodes on which the service ran last, here or under Docker. It starts there again, to keep its address. */
   formerNodes: names.optional(),
+  /** The home of a service that was removed while it was away from it. Its next deployment takes this over. */
+  formerHome: home.optional(),
   /** The node on which Docker ran the app before it moved in. */
   dockerNode: z.string().optional(),
   /** The node whose project folders show the app's volumes. The app starts there, and that node becomes its home. */

@@ -18,7 +18,7 @@ const override = z.object({
   pin: z.enum(['current', 'earlier']).optional(),
 });
 
-/** A service in a backup. `node` is the name of the node that had its data. */
+/** A service in a backup. `node` is the name of its home node, or else of the node that had its data. */
 export const savedService = z.object({ spec: serviceSpec, node: z.string(), overrides: z.array(override).optional() });
 export type SavedService = Readonly<z.infer<typeof savedService>>;
 
