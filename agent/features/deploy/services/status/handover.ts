@@ -31,7 +31,12 @@ export class Handover {
     const views = (await Promise.all(moved.map((name) => listServices(this.#parts, name)))).flat();
     return views.flatMap(({ name, replicas }): Holding[] => {
       const waiting = replicas.find(({ state }) => state === 'starting' || state === 'failing');
-      if (waiting === undefined) return [];
+      if (waiting === undefined) {
+        if (!replicas.some(({ state }) => state === 'healthy')) return [];
+        const isStopping = platform.workloads.list().some((each) => each.kind === 'service' && each.name === name);
+        const text = `service ${name} has moved, and is still stopping on ${self.name}`;
+        return isStopping ? [{ kind: 'service', name, text, blocks: true }] : [];
+      }
       const isFailing = waiting.state === 'failing';
       const text = `service ${name} has moved, but is ${isFailing ? `failing on ${waiting.node}: ${waiting.detail ?? ''}` : `still starting on ${waiting.node}`}`;
       const next = `Read \`robonet service logs ${name}\`. To let it return, run \`robonet node drain ${self.name} --undo\`.`;
