@@ -28,6 +28,8 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
 
 /** Sentences for an action's help that name the commands for similar jobs. */
 const ALTERNATIVES: Readonly<Partial<Record<ActionName, string>>> = {
+  reboot:
+    ' A command that runs on the rebooting node itself ends with that node, so run it on another machine to learn the result.',
   shutdown: ' To move the apps and data off a node first, use `robonet node drain`.',
   'restart-service': ' To restart an app, use `robonet app restart`.',
   'update-packages':

@@ -1,6 +1,7 @@
 /** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
 import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
+import { callReconnecting } from '#agent/api/reconnecting.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -83,12 +84,14 @@ export async function approved<Value>(
   let quorum: { readonly at: number; readonly words?: string } = { at: beganAt + QUIET_MS - QUORUM_POLL_MS };
   let steps = 0;
   let stepAt = beganAt;
+  let view: CommandView | undefined;
   for (;;) {
     if (signal.aborted)
       throw new Fault(ERROR_CODE.interrupted, 'interrupted', {
         effect: await withdraw(client, request, admin, context),
       });
-    const view = await client.call('request', { request });
+    const isRemoteReboot: boolean = view?.operation === 'reboot' && (await client.remote()) !== undefined;
+    view = await (isRemoteReboot ? viewOfReboot(client, request, context) : client.call('request', { request }));
     if (view.phase === 'done') {
       client.noteChange();
       return value;
@@ -127,6 +130,18 @@ export async function approved<Value>(
       output.note(words);
     }
     await systemClock.sleep(POLL_MS);
+  }
+}
+
+/** The node that this client uses may be the one that reboots. Another member, or that node once it is back, tells the result. */
+async function viewOfReboot(client: AgentClient, request: string, context: ClientContext): Promise<CommandView> {
+  try {
+    return await callReconnecting(client, () => client.call('request', { request }), context);
+  } catch (error) {
+    if (!isFault(error, ERROR_CODE.agentNotRunning)) throw error;
+    throw new Fault(ERROR_CODE.nodeNotBackOnline, `no node answers after the reboot: ${error.message}`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,7 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { encodeRequestEntry } from '#mesh/approvals/request.ts';
+import { commandOf } from '#test/kit/commands.ts';
 import { MESH_ID, requestOf, restartOf } from '#test/kit/electorates.ts';
 import { stub } from '#test/kit/stub.ts';
 import { approved } from './approval.ts';
@@ -82,4 +85,23 @@ test.each([
     signal: new AbortController().signal,
   };
   await expect(approved(stub({ call }), { request: view.id }, context, patienceMs)).rejects.toMatchObject({ code });
+});
+
+test.each([
+  ['succeeds once another member reports that the node is back', true, undefined],
+  ['fails if no member answers again', false, ERROR_CODE.nodeNotBackOnline],
+])('the reboot of the node that a remote client uses %s', async (_, canReconnect, code) => {
+  const view = commandOf({ operation: 'reboot', phase: 'certified' });
+  const call = vi
+    .fn(async () => ({ ...view, phase: 'done' }))
+    .mockResolvedValueOnce(view)
+    .mockRejectedValueOnce(new Fault(ERROR_CODE.agentNotRunning, 'the connection to attic was lost'));
+  const client = stub({ call, remote: async () => ({ member: 'attic' }), reconnect: () => canReconnect });
+  const context = {
+    env: { ROBONET_OPERATOR_KEY: '/absent/key' },
+    output: stub(),
+    signal: new AbortController().signal,
+  };
+  expect(await approved(client, { request: view.id }, context).catch((error) => error.code)).toBe(code);
+  expect(call).toHaveBeenCalledTimes(canReconnect ? 3 : 2);
 });
