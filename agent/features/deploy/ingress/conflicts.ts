@@ -19,6 +19,8 @@ const PROBED_NODES_MAX = 16;
 const PROBE_MS_MAX = 13_000;
 
 const refused = (text: string): Fault => new Fault(errors.ingressAddressUnusable, text);
+const takenByNode = (address: string | undefined, node: string): string =>
+  `${address ?? ''} is taken by the node ${node}`;
 
 export async function checkPublication(
   { members, rpc }: Platform,
@@ -75,7 +77,9 @@ export async function checkPublication(
     throw refused(
       `no node can answer for ${wanted.name}.local: they are offline, are too busy, or have ingress.proxy off`,
     );
-  const taken = answers.find((answer) => answer.taken !== null)?.taken;
+  // The other nodes know the owner of such an address only as a device that answers for it.
+  const owner = answers.find(({ node, taken }) => taken === takenByNode(wanted.address, node));
+  const taken = (owner ?? answers.find((answer) => answer.taken !== null))?.taken;
   if (taken != null) throw refused(taken);
   for (const field of ['noHttp', 'noAddress'] as const)
     if (answers.every((answer) => answer[field] !== null))
@@ -113,7 +117,7 @@ export async function probeHere(
   };
   let noAddress = address === undefined ? null : (gateway.addressObstacle(address) ?? null);
   const addressHolder = async (): Promise<string | null> => {
-    if (addresses.some((own) => own.address === address)) return `${address ?? ''} is taken by the node ${self.name}`;
+    if (addresses.some((own) => own.address === address)) return takenByNode(address, self.name);
     const device = lans.find((lan) => address !== undefined && lan.contains(address))?.device;
     if (address === undefined || device === undefined) return null;
     return checkAddress(platform, address, device).catch((error: unknown) => {
