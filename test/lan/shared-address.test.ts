@@ -189,6 +189,14 @@ test("the apps run on one node, see their clients' addresses, and raise no warni
 
 test('the LAN shows nothing that two apps exchange', expectSecrecy);
 
+test('clients keep their address through a restart of the agent', async () => {
+  const node = await settledNode();
+  await through(`restart of the agent on ${node}`, async () => {
+    const watch = `for _ in $(seq 100); do ip address | grep -q ${ADDRESS}/32 || echo gone; sleep 0.2; done`;
+    expect(await on(node, `systemctl restart --no-block robonet; ${watch}`)).toBe('');
+  });
+});
+
 test('clients keep their address through a reboot', async () => {
   const node = await settledNode();
   await through(`reboot of ${node}`, () => lan.host(node).reboot());

@@ -178,3 +178,12 @@ describe.runIf(process.getuid?.() === 0)('a command in the sandbox of a user of 
     expect(err.match(/evil/g)?.length).toBeLessThanOrEqual(2);
   });
 });
+
+it("the launcher of a command that runs while the agent stops ignores systemd's SIGTERM", () => {
+  const exitOf = (runsWhileAgentStops) => {
+    const { argv } = systemdSandbox({ ...order, runsWhileAgentStops }, '/run/robonet');
+    const [program, ...words] = [...argv.slice(0, argv.indexOf('systemd-run')), 'sh', '-c', 'kill -TERM $$'];
+    return spawnSync(program, words).status;
+  };
+  expect([exitOf(true), exitOf(false)]).toEqual([0, null]);
+});

@@ -18,6 +18,11 @@ export interface SandboxCommand {
     | undefined;
   /** True if the command runs for a federated mesh, which must not learn the machine's name. */
   readonly isGuest?: boolean | undefined;
+  /**
+   * True if the command's input must stay open while the agent stops. systemd otherwise ends the process that passes it
+   * on, together with the agent's other children. Such a command must exit at the end of its input.
+   */
+  readonly runsWhileAgentStops?: boolean | undefined;
   /** Permissions beyond the default sandbox. The caller must have checked that they are approved. */
   readonly grant?: Grant | undefined;
   /**

@@ -17,6 +17,7 @@ import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 const HOME = '/tmp';
 const PASSWD_FILE = 'task-passwd';
 const HOSTS_FILE = 'guest-hosts';
+const IGNORING_SIGTERM = ['/bin/sh', '-c', 'trap "" TERM; exec "$@"', 'sh'];
 
 const PROPERTIES = [
   `TasksMax=${String(LIMITS.processesMax)}`,
@@ -60,7 +61,11 @@ export function systemdSandbox(
   });
   const plain = { ...confined, command: wordsOf(order) };
   const wrapped = order.isGuest === true ? guestUnit(plain, join(runDirectory, HOSTS_FILE), runDirectory) : plain;
-  return attachedUnit({ ...wrapped, name: unit, description: 'a command of the mesh' }, order.secrets && secretsFile);
+  const attached = attachedUnit(
+    { ...wrapped, name: unit, description: 'a command of the mesh' },
+    order.secrets && secretsFile,
+  );
+  return order.runsWhileAgentStops === true ? { ...attached, argv: [...IGNORING_SIGTERM, ...attached.argv] } : attached;
 }
 
 /**

@@ -21,6 +21,7 @@ export const api: Examples = {
 export const peer: Examples = {
   'ingress.connect': example({ name: 'vault', port: 22 }, { body: [], fails: /is not published/ }),
   'ingress.drain': onApps((_scene, app) => ({ service: app })),
+  'ingress.reserve': { address: '10.77.0.200', claim: 'claim', release: false },
   'ingress.lease': { address: '10.77.0.200', claim: 'claim', release: false },
   'ingress.probe': { ports: [{ port: 8080, protocol: 'tcp' }], hasHttp: false, service: null },
   'ingress.key': { kind: 'local', fingerprint: '' },

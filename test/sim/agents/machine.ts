@@ -89,6 +89,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   #processCount = 0;
   #kernel!: Process;
 
+  isAgentRestarting = false;
+
   constructor(index: number, folder: string, rng: Rng, history: History) {
     this.name = `${String.fromCharCode(97 + (index % 26))}${Math.floor(index / 26) || ''}`;
     const lastByte = (0x11 + index).toString(16);
@@ -238,6 +240,15 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (this.agentProcess === agentProcess) this.killAgent();
   }
 
+  /** As `systemctl restart` does: the stopping agent knows that another follows, here after `pauseMs`. */
+  async restartAgent(pauseMs: number): Promise<void> {
+    this.isAgentRestarting = true;
+    await this.stopAgent();
+    this.isAgentRestarting = false;
+    await sleep(pauseMs);
+    this.startAgent();
+  }
+
   killAgent(): void {
     this.agentProcess?.kill();
     this.agentProcess = undefined;
@@ -329,8 +340,9 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === LIVE_FILES) return this.liveFiles.connect(this, this.workloads.hostFolders);
     if (port === RESTIC) return this.#restic();
     if (port === DISK_USE) return fakeDiskUse(this, this.disk, (name) => this.workloads.manager.end(name, 'killed'));
-    // A simulated agent is no systemd unit.
-    if (port === INTERIM_PROXY) return { isRunning: () => false, isNeeded: async () => false };
+    // The simulated interim proxy serves nothing.
+    if (port === INTERIM_PROXY)
+      return { isRunning: () => false, isNeeded: async () => this.isAgentRestarting, start: async () => undefined };
     if (port === listenersPort) {
       const sockets = listenersPort.linux(FOLDERS);
       const ready = (name: string): Promise<void> => this.call(`listeners.${name}`, 20, () => undefined);

@@ -1,5 +1,6 @@
 /** The commands that run as root: for floating addresses, and to name the program on a port. */
 import { randomBytes } from 'node:crypto';
+import { uptime } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
@@ -14,16 +15,20 @@ reply=$(arping -D -c 1 -w 1 -I "$2" "$1") || {
 }`;
 const TAKEN = 3;
 
+/** Returns the milliseconds since boot, from the clock that the script `HOLD` reads too. */
+export const sinceBootMs = (): number => uptime() * 1_000;
+
 /**
  * The script that keeps a floating address on an interface. Each line of input is the expiry, in hundredths of a second
  * since boot, so a line that is read late extends nothing. The address is marked deprecated, or avahi would announce it
- * under the node's own host name.
+ * under the node's own host name. The line `keep` ends the script and leaves the address until it expires.
  */
 const HOLD = `${CHECK}
 trap 'ip address del "$1/32" dev "$2" 2>/dev/null' EXIT
 trap 'exit 0' TERM
 rounds=0
 while read -r expiry; do
+  [ "$expiry" != keep ] || { trap - EXIT; exit 0; }
   read -r now _ </proc/uptime
   left=$(( (expiry - \${now%.*}\${now#*.}) / 100 ))
   [ "$left" -ge 1 ] || continue
@@ -36,6 +41,7 @@ async function asRoot(
   name: string,
   command: readonly string[],
   timeoutMs: number,
+  { runsWhileAgentStops = false } = {},
 ): Promise<Spawned> {
   const id = randomBytes(16).toString('hex');
   return (await workloads.launcher())({
@@ -48,11 +54,20 @@ async function asRoot(
     memoryBytes: null,
     grant: { user: 'root' },
     hasInput: true,
+    runsWhileAgentStops,
   });
 }
 
 export function holdAddress(platform: Platform, address: string, device: string): Promise<Spawned> {
-  return asRoot(platform, `floating address ${address}`, ['/bin/sh', '-c', HOLD, 'sh', address, device], 3_650 * DAY);
+  const command = ['/bin/sh', '-c', HOLD, 'sh', address, device];
+  return asRoot(platform, `floating address ${address}`, command, 3_650 * DAY, { runsWhileAgentStops: true });
+}
+
+export async function removeAddress(platform: Platform, address: string, device: string): Promise<void> {
+  const command = ['ip', 'address', 'del', `${address}/32`, 'dev', device];
+  const ip = await asRoot(platform, `removal of ${address}`, command, 10 * SECOND);
+  const [code, why] = await Promise.all([ip.exited, text(ip.stderr), text(ip.stdout)]);
+  if (code !== 0) throw new Error(why.trim() || `ip ${ip.describeExit()}`);
 }
 
 /**

@@ -119,6 +119,13 @@ export const contract = {
       input: z.object({ address: z.ipv4(), claim: z.string().max(64), release: z.boolean() }),
       output: z.boolean(),
     },
+    'ingress.reserve': {
+      summary: 'Reserve a floating address for the caller while its agent restarts, or end that reservation.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ address: z.ipv4(), claim: z.string().max(64), release: z.boolean() }),
+      output: z.boolean(),
+    },
     'ingress.probe': {
       summary: 'What holds a name, ports or an address on this node or its networks. Null if it is no proxy.',
       access: 'work',

@@ -1,18 +1,16 @@
 /** Holds one floating address on this node while it is wanted here and the lease lasts. */
 import { randomUUID } from 'node:crypto';
-import { uptime } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
-import { holdAddress } from './address-scripts.ts';
+import { holdAddress, sinceBootMs as now } from './address-scripts.ts';
+import { KeptAddress, votersOf } from './kept-address.ts';
 import { Claim, LEASE_MS, RENEW_MS } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
-/** Returns the milliseconds since boot, from the clock that the root script reads too. */
-const now = (): number => uptime() * 1_000;
 /**
  * The number of rounds after which a candidate without a majority releases its promises, so that two candidates cannot
  * block each other.
@@ -20,12 +18,14 @@ const now = (): number => uptime() * 1_000;
 const ROUNDS_MAX = 4;
 
 export class FloatingAddress {
-  isHeld = false;
   /** Why the last attempt to hold the address failed. This node does not try again while it is set. */
   failure: string | undefined;
   readonly #platform: Platform;
   readonly #address: string;
   readonly #onChange: () => void;
+  readonly #kept: KeptAddress;
+  #isLeased = false;
+  #isRestarting = false;
   #device: string | undefined;
   #running: Promise<void> | undefined;
   #refusedSince: number | undefined;
@@ -36,6 +36,16 @@ export class FloatingAddress {
     this.#platform = platform;
     this.#address = address;
     this.#onChange = onChange;
+    this.#kept = new KeptAddress(platform, address);
+  }
+
+  get isHeld(): boolean {
+    return this.#isLeased || this.isKept;
+  }
+
+  /** Whether the address has stayed through the agent's restart, and this agent has no lease on it yet. */
+  get isKept(): boolean {
+    return this.#kept.isKept;
   }
 
   /** Whether too few voters have responded for a while. */
@@ -49,11 +59,17 @@ export class FloatingAddress {
    */
   want(device: string | undefined): Promise<void> {
     this.#device = device;
-    if (device !== undefined)
+    if (device !== undefined || this.isKept)
       this.#running ??= this.#run().finally(() => {
         this.#running = undefined;
       });
     return this.#running ?? Promise.resolve();
+  }
+
+  /** Leaves a held address on its interface for the next agent. Gives it up if too few voters reserve it. */
+  keepThroughRestart(): Promise<void> {
+    this.#isRestarting = true;
+    return this.want(undefined);
   }
 
   async #run(): Promise<void> {
@@ -75,12 +91,13 @@ export class FloatingAddress {
       this.#onChange();
     }
     this.#refusedSince = undefined;
+    if (!this.#isRestarting) await this.#kept.giveUp();
   }
 
   async #claim(device: string): Promise<void> {
-    const { members, rpc, node } = this.#platform;
+    const { rpc, node } = this.#platform;
     const claim = new Claim(randomUUID());
-    const voters = (): string[] => members.list().flatMap(({ aid, voter }) => (voter ? [aid] : []));
+    const voters = (): string[] => votersOf(this.#platform);
     const ask = (voter: string, release: boolean): Promise<boolean | undefined> =>
       // A voter that does not respond has promised nothing.
       rpc
@@ -97,8 +114,8 @@ export class FloatingAddress {
     let ended: Promise<string> | undefined;
     let written = -Infinity;
     let wasInterrupted = false;
-    const extend = (): void => {
-      const expiry = claim.expiry(voters());
+    let isLeftToNextAgent = false;
+    const extend = (expiry = claim.expiry(voters())): void => {
       if (script === undefined || expiry <= written) return;
       script.stdin?.write(`${String(Math.floor(expiry / 10))}\n`);
       written = expiry;
@@ -131,9 +148,10 @@ export class FloatingAddress {
             messageOf,
           );
           started.stdout.once('data', () => {
-            this.isHeld = true;
+            if (!this.isKept) record('took');
+            this.#isLeased = true;
             this.#failures = 0;
-            record('took');
+            this.#kept.end();
             this.#onChange();
           });
           extend();
@@ -145,15 +163,21 @@ export class FloatingAddress {
         wasInterrupted = failure !== undefined;
         if (failure !== undefined) throw new Error(failure);
       }
+      const reservedUntil =
+        this.#isRestarting && this.#isLeased ? await this.#kept.reserve(claim.id, device) : undefined;
+      if (reservedUntil !== undefined) extend(reservedUntil);
+      isLeftToNextAgent = reservedUntil !== undefined;
     } finally {
-      script?.stdin?.end();
+      script?.stdin?.end(isLeftToNextAgent ? 'keep\n' : undefined);
       await ended;
-      if (this.isHeld) record('gave up');
-      this.isHeld = false;
+      if (this.#isLeased && !isLeftToNextAgent) record('gave up');
+      this.#isLeased = false;
       // Only a script that ended with its input has certainly removed the address. One that systemd stops at a shutdown
       // also exits with 0, but may leave the address, so the promises must then run out.
-      if (script === undefined || (!wasInterrupted && (await script.exited.catch(() => null)) === 0))
-        for (const voter of voters()) void ask(voter, true);
+      const mayRemain = wasInterrupted || isLeftToNextAgent;
+      const isRemoved = !mayRemain && (await script?.exited.catch(() => null)) === 0;
+      if (isRemoved) this.#kept.end();
+      if (isRemoved || script === undefined) for (const voter of voters()) void ask(voter, true);
     }
   }
 }

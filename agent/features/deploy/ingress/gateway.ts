@@ -192,14 +192,19 @@ export class Gateway {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    const isRelieved = await this.#leaveInterimProxy().catch((error: unknown) => {
+    const hasApps = this.served.some(({ service }) => service !== null);
+    const holdsAddress = [...this.addresses.values()].some(({ isHeld }) => isHeld);
+    const isRestarting = (hasApps || holdsAddress) && (await this.#interim.isNeeded().catch(() => false));
+    const isRelieved = await this.#leaveInterimProxy(hasApps && isRestarting).catch((error: unknown) => {
       this.#platform.log('warning', `names are not served until the agent is back: ${messageOf(error)}`);
       return false;
     });
     if (!isRelieved) this.#directory.own = undefined;
     this.#directory.ownAsHolder = undefined;
-    // The other nodes then take over this node's names and addresses at once. Without a quorum, they do so when they
-    // find it offline.
+    // A node that is no proxy holds only the addresses of ports that work without the agent.
+    const keepsAddresses = isRelieved || (isRestarting && this.served.length === 0);
+    // Without an interim proxy, the other nodes take over this node's names at once. Without a quorum, they do so when
+    // they find it offline.
     const withdrawn = Promise.race([
       this.report().catch(() => undefined),
       systemClock.sleep(LIMITS.withdrawMs, { ref: false }),
@@ -207,7 +212,9 @@ export class Gateway {
     await Promise.all([
       withdrawn,
       this.names.close(),
-      ...[...this.addresses.values()].map((address) => address.want(undefined)),
+      ...[...this.addresses.values()].map((each) =>
+        keepsAddresses ? each.keepThroughRestart() : each.want(undefined),
+      ),
     ]);
     this.#forwarder.close();
   }
@@ -247,9 +254,8 @@ export class Gateway {
     };
   }
 
-  async #leaveInterimProxy(): Promise<boolean> {
+  async #leaveInterimProxy(isNeeded: boolean): Promise<boolean> {
     const interim = this.#interim;
-    const isNeeded = this.served.some(({ service }) => service !== null) && (await interim.isNeeded());
     if (isNeeded && !interim.isRunning()) await interim.start(this.#routes(), () => this.listeners.set([]));
     if (!isNeeded && interim.isRunning()) await interim.stop();
     return isNeeded;
@@ -399,6 +405,8 @@ export class Gateway {
       const isReplaced = sharers.some(({ name }) => this.names.isReplaced(`${name}.local`));
       const candidates = this.#directory.candidatesFor(address, sharers);
       const isWanted = !isReplaced && wantsAddress(sharers, candidates, self, floating.isHeld);
+      // An agent that has just started may not know yet that the apps run here.
+      if (floating.isKept && !isWanted && !this.knowsBackends()) continue;
       void floating.want(isWanted ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined);
     }
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Claim, Promises, RENEW_MS } from './lease.ts';
+import { Claim, LEASE_MS, Promises, RENEW_MS, RESERVATION_MS } from './lease.ts';
 
 const STEP_MS = 100;
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
@@ -41,7 +41,7 @@ function simulate(seed, size) {
       rounds: 0,
       askAt: now + random() * 3_000,
     });
-    for (const voter of nodes) send(node, voter, () => voter.promises.release('ip', id));
+    for (const voter of nodes) send(node, voter, () => voter.promises.release('ip', node.name, id));
   };
   const holders = [];
   for (; now < 120_000; now += STEP_MS) {
@@ -72,7 +72,7 @@ function simulate(seed, size) {
             node,
             voter,
             () =>
-              voter.promises.grant('ip', claim.id, voter.clock()) &&
+              voter.promises.grant('ip', node.name, claim.id, voter.clock()) &&
               send(voter, node, () => claim.onGranted(voter.name, askedAt)),
           );
     }
@@ -86,4 +86,19 @@ function simulate(seed, size) {
 test('an address never has two holders, through partitions, frozen agents, restarts and late messages', () => {
   const moves = Array.from({ length: 100 }, (_, seed) => simulate(seed, 2 + (seed % 4))).flat();
   expect(moves.length).toBeGreaterThan(200);
+});
+
+test('a reserved address is promised only to its node, also after a restart of the voter', () => {
+  const reservation = { address: 'ip', node: 'a', id: 'first' };
+  const before = new Promises(-LEASE_MS);
+  expect(before.reserve(reservation, 0)).toBe(true);
+  expect(before.reserve({ ...reservation, node: 'b' }, LEASE_MS)).toBe(false);
+  for (const voter of [before, new Promises(0, before.reservations(0))]) {
+    voter.endReservation({ ...reservation, id: 'earlier' });
+    voter.endReservation({ ...reservation, node: 'b' });
+    expect(voter.grant('ip', 'a', 'second', LEASE_MS)).toBe(true);
+    voter.release('ip', 'a', 'second');
+    expect(voter.grant('ip', 'b', 'other', RESERVATION_MS - 1)).toBe(false);
+    expect(voter.grant('ip', 'b', 'other', RESERVATION_MS)).toBe(true);
+  }
 });

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { serveTunnel } from '#agent/platform/calls/tunnel.ts';
 import { connectForProxy } from './tunnels.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,7 +14,7 @@ import { errors } from './errors.ts';
 import { Gateway } from './gateway.ts';
 import { keyKind } from './https-records.ts';
 import { httpsProblems, viewHttps } from './https-views.ts';
-import { Promises } from './lease.ts';
+import { LeaseVoter } from './lease-voter.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { certificateSecret, hostsOf, publicationOf } from './public/publication.ts';
 import { DNS_SECRET } from './public/https.ts';
@@ -31,7 +30,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const secrets = await platform.use('secrets');
   const directory = new Directory(platform);
   const gateway = new Gateway(platform, directory, secrets);
-  const promises = new Promises(systemClock.mono());
+  const voter = new LeaseVoter(platform);
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
   // A remote device would otherwise iterate over all nodes each time another remote device connects or disconnects.
   const onMembersChange = (): void => {
@@ -60,6 +59,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   platform.loop('telling the mesh which names this node serves', { every: SECOND }, () =>
     Promise.all([gateway.report(), renewal?.report()]).catch(ignoreLostQuorum),
   );
+  platform.loop('removing ended reservations of addresses', { every: LIMITS.retryMs }, () => voter.removeEnded());
   platform.loop('checking that backends can be reached', { every: LIMITS.reachMs }, () =>
     gateway.reachability.check([...gateway.pools.values()]),
   );
@@ -175,8 +175,13 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         return null;
       },
       'ingress.lease': ({ address, claim, release }, { from }) => {
-        if (release) promises.release(address, from + claim);
-        return !release && promises.grant(address, from + claim, systemClock.mono());
+        if (release) voter.release(address, from, claim);
+        return !release && voter.grant(address, from, claim);
+      },
+      'ingress.reserve': ({ address, claim, release }, { from }) => {
+        const reservation = { address, node: from, id: claim };
+        if (release) voter.endReservation(reservation);
+        return !release && voter.reserve(reservation);
       },
       'ingress.probe': (input) => gateway.takeOver().then(() => probeHere(platform, directory, gateway, input)),
       'ingress.key': ({ kind, fingerprint }, { from }) => gateway.keys.share(kind, fingerprint, from),

@@ -120,6 +120,44 @@ export const scenarios: Record<string, Scenario> = {
     assert(world.network.addressConflicts > 0);
   },
 
+  async 'an address stays through a restart of the agent, and can move right afterwards'(world) {
+    for (const size of [1, 3]) {
+      if (size === 1) {
+        await Owner.setUp(world, 1, 0);
+        await up(world, 'dns');
+      }
+      while (world.members.length < size) assert(await new Owner(world).addNode());
+      await sleep(size * 10_000);
+      const holder = await together(world, 20_000, ['dns']);
+      await assert.rejects(world.must(`app address dns ${world.members.at(-1).address}`), /is taken by the node/);
+      const isInterrupted = world.until(async () => !(await answers('dns')), 30_000, 250);
+      await holder.restartAgent(10_000);
+      assert(!(await isInterrupted));
+    }
+    const to = world.members.find((each) => each !== hostOf(world, 'dns'));
+    await world.must(`app move dns ${to.name} --yes`);
+    assert.equal(await together(world, 10_000, ['dns']), to);
+    assert.equal(world.network.addressConflicts, 0);
+  },
+
+  async 'a kept address has one holder while the voters restart, and moves if its agent stays away'(world) {
+    await Owner.setUp(world, 3, 0);
+    await up(world, 'dns');
+    const holder = await together(world, 20_000, ['dns']);
+    await sleep(10_000);
+    const others = world.members.filter((each) => each !== holder);
+    const end = world.faults.begin(world.members, 'agent-restart');
+    const restart = holder.restartAgent(110_000);
+    await sleep(3_000);
+    for (const other of others) await inject(world, 'agent-restart', other, 0);
+    const holders = () => world.network.holdersOf(ADDRESS);
+    assert(await world.until(() => holders().some((each) => each !== holder), 100_000, 250));
+    assert.equal(holders().length, 1);
+    assert.equal(world.network.addressConflicts, 0);
+    await restart;
+    end();
+  },
+
   async 'running apps join an address, unless they can never run on one node'(world) {
     await Owner.setUp(world, 2, 0);
     await up(world, 'mqtt');
