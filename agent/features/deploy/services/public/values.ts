@@ -89,9 +89,21 @@ export function partsOf(value: string): readonly string[] {
     .filter(({ length }) => length >= MASKED_CHARACTERS_MIN);
 }
 
+/**
+ * Returns the parts, followed by the fields of their words. An app may print one field of a word such as `kim;secret`
+ * or `mqtt://kim:secret@nas`, and nothing tells which of them is the password.
+ */
+export function withFields(parts: readonly string[]): readonly string[] {
+  const fields = parts
+    .flatMap((part) => part.split(/\s+/))
+    .map((word) => word.split(/[;,:=|%@&"']/).filter((field) => field !== ''))
+    .flatMap((ofWord) => (ofWord.length > 1 ? ofWord : []));
+  return [...new Set([...parts, ...fields.filter(({ length }) => length >= MASKED_CHARACTERS_MIN)])];
+}
+
 /** Returns the parts of a definition's values, also as they read once the redactor has masked a secret in them. */
 export function partsOfValues(spec: ServiceSpec, redactor: Pick<Redactor, 'mask'>): readonly string[] {
-  return [...valuesOf(spec).values()].flatMap(partsOf).flatMap((part) => [part, redactor.mask(part)]);
+  return withFields([...valuesOf(spec).values()].flatMap(partsOf)).flatMap((part) => [part, redactor.mask(part)]);
 }
 
 /** Returns a function that replaces each of these strings with `***`, the longest first. */

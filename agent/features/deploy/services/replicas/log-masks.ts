@@ -7,7 +7,7 @@ import type { Parts } from '../cluster/parts.ts';
 import { hasSupplied, knownVersions } from '../cluster/value-access.ts';
 import { bundlesOf, PRIVATE_VALUES } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { maskOf, partsOf, partsOfValues } from '../public/values.ts';
+import { maskOf, partsOf, partsOfValues, withFields } from '../public/values.ts';
 import { filesOf } from '../records/sealed-files.ts';
 
 /** The largest file whose lines are masked. */
@@ -50,14 +50,18 @@ export async function maskLog<Line extends { readonly text: string }>(
 }
 
 /** A secret that this node cannot read is skipped, because the app has not run here with it. */
-async function privatePartsOf({ platform }: Parts, name: string, versions: readonly ServiceSpec[]): Promise<string[]> {
+async function privatePartsOf(
+  { platform }: Parts,
+  name: string,
+  versions: readonly ServiceSpec[],
+): Promise<readonly string[]> {
   const secrets = await platform.use('secrets');
   const found: string[] = [];
   for (const secret of new Set(versions.flatMap((spec) => spec.secrets[PRIVATE_VALUES] ?? []))) {
     const text = await secrets.read(secret, `service ${name}`, { allowStale: true, isUse: false }).catch(ignoreFault);
     if (text?.startsWith('{') === true) found.push(...Object.values(privateValues.parse(JSON.parse(text))));
   }
-  return found.flatMap(partsOf);
+  return withFields(found.flatMap(partsOf));
 }
 
 /** Caches the parts of the files of an app's definition, because following a log asks for them every second. */
@@ -84,8 +88,7 @@ async function filePartsOf(
     .map(({ content }) => Buffer.from(content ?? '', 'base64'))
     .filter(({ length }) => length <= FILE_BYTES_MAX)
     .sort((a, b) => a.length - b.length);
-  const all = new Set(smallestFirst.flatMap((bytes) => partsOf(bytes.toString())));
-  const found = [...all].slice(0, FILE_PARTS_MAX);
+  const found = withFields(smallestFirst.flatMap((bytes) => partsOf(bytes.toString()))).slice(0, FILE_PARTS_MAX);
   fileParts.set(latest, found);
   return found;
 }
