@@ -7,7 +7,7 @@ import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Consequence } from '../health/consequence.ts';
 import type { Api, ApiCaller, ApiMethod, InputOf, OutputOf, UnaryMethod } from '../contract/contract.ts';
 import type { Call, OperateOptions, OperationKind } from '../contract/operation.ts';
-import type { Reporter } from '../contract/work-context.ts';
+import type { Reporter, StyledNotes } from '../contract/work-context.ts';
 
 /** What a change would do. It is JSON, and every client shows all of it except `resolved`. */
 export interface Plan<Resolved = unknown> {
@@ -71,7 +71,7 @@ export interface Runner {
   /** An API client with the user's rights and no timeout. */
   readonly api: ApiCaller;
   /** Reports progress only. The result belongs in the `Outcome`. */
-  readonly output: Pick<Reporter, 'note' | 'progress'>;
+  readonly output: Pick<Reporter, 'note' | 'progress'> & StyledNotes;
   /** Aborted by Ctrl-C, and when `run` has ended. */
   readonly signal: AbortSignal;
   /**

@@ -15,6 +15,12 @@ export interface Reporter {
   progress(text: string): void;
 }
 
+/** An output whose `note` may replace every control character. */
+export interface StyledNotes {
+  /** Prints a note with its tabs and colours. The caller must have removed all other control characters. */
+  readonly styledNote?: (line: string) => void;
+}
+
 export interface WorkContext {
   readonly output: Reporter;
   readonly signal: AbortSignal;

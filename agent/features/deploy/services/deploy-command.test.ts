@@ -6,13 +6,13 @@ import { describeStatus } from './deployment/rollout.ts';
 
 const JOURNAL = [
   { text: 'serving /srv/www', version: 'a54755e5' },
-  { text: 'cannot open /srv/www-2', version: '1c91ab0b' },
+  { text: '\u001B[31mERROR\u001B[0m\tcannot open /srv/www-2', version: '1c91ab0b' },
   { text: 'A process of this unit has been killed by the OOM killer.' },
 ];
 const spec = { command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {} };
 const version = '1c91ab0b';
 
-async function failedUpdate(option) {
+async function failedUpdate(option, container?) {
   const replicas = [
     { node: 'pi', aid: 'rn1pi', version, state: 'failing', restarts: 0, detail: 'the command exited with code 1' },
   ];
@@ -31,7 +31,7 @@ async function failedUpdate(option) {
       ...describeStatus(judgeRollout({ version }, view, false), { kind, version }, view),
     }),
     async *'services.logs'() {
-      yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', isError: false }));
+      yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', container, isError: false }));
     },
   });
   const { code, err } = await agent.robonet(['service', 'update', 'web', option]);
@@ -44,6 +44,10 @@ test('a failed update prints only the output and causes of the new version, and 
   const err = await failedUpdate('--restart');
   expect(err.match(/(?<=^pi \| ).*/gm)).toEqual(JOURNAL.slice(1).map(({ text }) => text));
   expect(err).toContain('--rollback');
+});
+
+test('the output of a failed update names the container of each line', async () => {
+  expect(await failedUpdate('--restart', 'db')).toMatch(/^db \| .*cannot open/m);
 });
 
 test('a failed rollback does not suggest another', async () => {

@@ -169,6 +169,7 @@ export function runnerOf(client: AgentClient, context: VerbContext): Runner {
     api: withoutTimeLimit(client, signal),
     output: {
       note: (...lines) => output.note(...lines.map(printable)),
+      styledNote: (line) => output.note(line),
       progress: (text) => output.progress(printable(text)),
     },
     signal,

@@ -1,7 +1,7 @@
 /** Follows a deployment, for every client and operation. */
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Reporter } from '#agent/platform/contract/work-context.ts';
+import type { Reporter, StyledNotes } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -23,7 +23,7 @@ const FAILURE_LINES = 10;
 /** A caller inside the agent has no connection that it could lose. */
 type Client = ApiCaller<ClientOptions> & Partial<Pick<AgentClient, 'reconnect'>>;
 type Started = Pick<DeploymentView, 'name' | 'id'>;
-type Work = { readonly output: Pick<Reporter, 'note'>; readonly signal: AbortSignal };
+type Work = { readonly output: Pick<Reporter, 'note'> & StyledNotes; readonly signal: AbortSignal };
 
 interface FollowOptions {
   /** Gets an approval request approved, and resolves when the request is done. */
@@ -153,8 +153,9 @@ async function showLog(
   const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
   const untilUndo = phase === 'undone' ? log.slice(0, log.findLastIndex((line) => line.version === version) + 1) : log;
   const lastOfOther = untilUndo.findLastIndex((line) => (line.version ?? version) !== version);
-  for (const { text } of untilUndo.slice(lastOfOther + 1).slice(-FAILURE_LINES))
-    output.note(printable(`${node} | `) + printableOutput(text));
+  const print = output.styledNote ?? ((line: string) => output.note(line));
+  for (const { container = node, text } of untilUndo.slice(lastOfOther + 1).slice(-FAILURE_LINES))
+    print(printable(`${container} | `) + printableOutput(text));
 }
 
 export async function viewOf(client: Client, name: string, { signal }: Pick<Work, 'signal'>): Promise<ServiceView> {
