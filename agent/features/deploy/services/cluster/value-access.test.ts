@@ -201,14 +201,22 @@ test("an admin reads an app's log unchanged, and others read it without the app'
   const web = { env_file: '.env', environment: { LOGIN: 'kim;plum' }, volumes: ['./app.conf:/app.conf:ro'] };
   const files = { '.env': 'HOST=nas2.fritz.box\nZONE=Europe/Berlin', 'app.conf': 'greeting: "pear tree"' };
   await deploy(a, 'chatty', compose(web, files));
-  const text = 'at nas2.fritz.box in Europe/Berlin, kim;plum says pear tree';
+  const text = 'at nas2.fritz.box in Europe/Berlin, kim;plum says pear tree, login plum';
   const read = vi.spyOn(SavedLogs.prototype, 'read').mockResolvedValue([{ at: 1, text, cursor: '1' }]);
   onTestFinished(() => read.mockRestore());
   const logOf = async (api) =>
     Array.fromAsync(await api.stream('services.logs', { name: 'chatty', node: 'a' }), (line) => line.text);
   const admin = b.platform('services').as(await (await addOperator(mesh, 'owner', 'admin')).signedOn(1)).api;
   for (const api of [a.client, admin]) expect(await logOf(api)).toEqual([text]);
-  for (const api of [b.client, user]) expect(await logOf(api)).toEqual(['at *** in ***, *** says ***']);
+  for (const api of [b.client, user]) expect(await logOf(api)).toEqual(['at *** in ***, *** says ***, login ***']);
+});
+
+test('a plan warns of a writable file with a password only if the app will not be protected', async () => {
+  const target = compose({ volumes: ['./keys.yaml:/keys.yaml'] }, { 'keys.yaml': 'api_key: file-5512' });
+  const planOf = async (api) => JSON.stringify((await api.call('services.plan', { name: 'writable', target })).effects);
+  expect(await planOf(b.client)).toContain('keys.yaml seems to hold a password');
+  const admin = b.platform('services').as(await (await addOperator(mesh, 'keeper', 'admin')).signedOn(1)).api;
+  expect(await planOf(admin)).not.toContain('seems to hold a password');
 });
 
 test('an edit of an app with .env, a host path and an outside file asks only for a new grant', async () => {

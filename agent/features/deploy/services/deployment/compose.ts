@@ -80,7 +80,7 @@ function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): T
 
 /** Translates a source after making private each password in its Compose files and in its mounted files. */
 function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
-  const { name, current } = draft;
+  const { name, current, by, parts } = draft;
   const plain = translate(draft, source, volumes);
   const reread = (changed: AppSource, names: readonly string[]): Translation => {
     const { tree, project, app } = readSource(name, changed, volumes.names, portsInUse(draft));
@@ -92,13 +92,17 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
   };
   const moved = withPrivatePasswords(source, plain.project);
   const withVariables = moved === undefined ? plain : reread(moved.source, moved.names);
-  const { fitting: files, exposed } = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
-  for (const file of exposed) {
-    const text = `${file} seems to hold a password that other nodes can read, because it is writable, a script, too large or not UTF-8. Mount it with :ro, or move the password to .env or to a file under \`secrets\`.`;
-    draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
-  }
+  const { fitting: files, writable } = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
   const privateFiles = [...(source.privateFiles ?? []), ...files];
   const result = files.length === 0 ? withVariables : reread({ ...withVariables.source, privateFiles }, files);
+
+  // Files are stored encrypted, but a writable one is also in a volume. An admin's app with a volume is protected.
+  const hasProtectedVolumes =
+    parts.permissions.isProtected(name) || parts.platform.authority.isAdmin(by) || result.app.privateValues.size > 0;
+  for (const file of hasProtectedVolumes ? [] : writable) {
+    const text = `${file} seems to hold a password. It is writable, so it is kept in a volume, which every node may read because ${name} is not protected. Mount it with :ro, or move the password to .env.`;
+    draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  }
 
   const names = [...(moved?.names ?? []), ...files];
   const becomesProtected = result.app.privateValues.size > 0 && current?.secrets[PRIVATE_VALUES] === undefined;

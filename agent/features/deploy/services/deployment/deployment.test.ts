@@ -783,7 +783,6 @@ test('a read-only file with a password is private, with its exact text and mode'
     { type: 'files' },
     { type: 'files' },
   ]);
-  expect(effects.map(({ text }) => text).join()).toContain('large.conf seems to hold a password');
   await deploy('mounted', target);
   expect((await client.call('services.source', { name: 'mounted' })).withheld).toEqual(['keys.yaml']);
   expect((await filesOf('mounted'))['keys.yaml']).toEqual(files['keys.yaml']);
@@ -811,12 +810,6 @@ test('what a plan calls private is not in the stored source, and logs mask its p
   expect(JSON.stringify(stored)).not.toMatch(/(?:-|salt)7731/);
   await eventually(() => expect(a.platform('apps').redactor.mask('bad dump-7731 ping-7731')).toBe('bad *** ***'));
   expect((await client.call('services.plan', { name: 'whole', target: { kind: 'edit' } })).change).toBe('unchanged');
-});
-
-test('a plan names a writable file with a password', async () => {
-  const target = compose({ volumes: ['./keys.yaml:/etc/keys.yaml'] }, { 'keys.yaml': 'api_key: file-5512' });
-  const { effects } = await client.call('services.plan', { name: 'writable', target });
-  expect(effects.map(({ text }) => text).join()).toContain('keys.yaml seems to hold a password');
 });
 
 test('a private file has its text in a mounted folder too, and after an edit makes it writable', async () => {

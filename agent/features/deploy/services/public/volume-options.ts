@@ -51,12 +51,20 @@ export async function reportVolumes(
   const views = await client
     .call('volumes.list', { volume: service }, { signal })
     .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
-  for (const each of views.filter((view) => view.service === service)) {
+  const placeOf = (view: (typeof views)[number]): string => {
     // Just after a start no standby is complete yet. `status` tells if that lasts.
-    const hasStandbys = each.pinned === null || each.waitReason !== undefined;
-    const where = hasStandbys
-      ? `; copies: ${describeCopies(each)}`
-      : `, and ${service} is pinned there: ${each.pinned}`;
-    output.note(printable(`The volume ${each.name} is on ${each.holder}${where}.`));
+    const hasStandbys = view.pinned === null || view.waitReason !== undefined;
+    const copies = hasStandbys
+      ? `; copies: ${describeCopies(view)}`
+      : `, and ${service} is pinned there: ${view.pinned}`;
+    return view.holder + copies;
+  };
+  for (const [place, group] of Map.groupBy(
+    views.filter((view) => view.service === service),
+    placeOf,
+  )) {
+    const names = group.map(({ name }) => name).join(', ');
+    const subject = group.length === 1 ? `The volume ${names} is` : `The volumes ${names} are`;
+    output.note(printable(`${subject} on ${place}.`));
   }
 }

@@ -136,6 +136,7 @@ function whyNoStandby(parts: Parts, service: string, { holder }: VolumeSet): str
   if (planned !== undefined) return `the first copy to ${nameOf(parts, planned)} has not begun`;
   const plan = servicePlanOf(parts, service);
   if (plan === undefined) return 'no other verified node with btrfs-progs and systemd may keep a copy';
+  if (plan.allowed.every((node) => node === holder)) return 'no other node may run the service';
   return plan.allowed.some((node) => node !== holder && canReplicate(parts, node))
     ? 'no other node that is always on can run the service now'
     : 'no other node with btrfs-progs and systemd may run the service';

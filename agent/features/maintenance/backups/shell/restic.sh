@@ -54,7 +54,7 @@ back_up() {
   device=$(stat -c %d "$path")
   code=0
   errors=$(run backup "$@" -- "$(basename "$path")" 2>&1) || code=$?
-  if [ "$(stat -c %d "$path")" != "$device" ]; then
+  if [ "$(stat -c %d "$path" 2>/dev/null)" != "$device" ]; then
     echo 'it has vanished while it was read' >&2
     exit 1
   fi

@@ -45,13 +45,13 @@ export function withPrivatePasswords(
 /**
  * Finds the copied files that should be private: single files with a password, and in a mounted folder environment
  * files and configuration files with a password.
- * `exposed` has those that are writable, are not plain text, or do not fit beside the other private values.
+ * `fitting` lacks those that are `writable`, are not plain text, or do not fit beside the other private values.
  */
 export function filesWithPasswords(
   tree: SourceTree,
   project: Project,
   app: App,
-): { readonly fitting: readonly string[]; readonly exposed: readonly string[] } {
+): { readonly fitting: readonly string[]; readonly writable: readonly string[] } {
   const mounts = Object.values(app.spec.containers).flatMap((container) => container.mounts ?? []);
   const writable = app.uploads
     .filter((_, index) =>
@@ -81,12 +81,11 @@ export function filesWithPasswords(
     });
   let bytesLeft = SECRET_BYTES_MAX - Buffer.byteLength(privateText(app));
   const fitting: string[] = [];
-  const exposed: string[] = [];
   for (const { shown, bytes } of files.sort((a, b) => a.bytes - b.bytes)) {
     bytesLeft -= bytes;
-    (bytesLeft >= 0 ? fitting : exposed).push(shown);
+    if (bytesLeft >= 0) fitting.push(shown);
   }
-  return { fitting, exposed };
+  return { fitting, writable: writable.filter((path) => paths.includes(path)).map((path) => tree.relative(path)) };
 }
 
 /** Whether two projects have the same values, whether or not they come from variables. */
