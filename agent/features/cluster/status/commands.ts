@@ -16,7 +16,7 @@ export const commands: readonly CommandGroup[] = [
           ['robonet status --json | jq .problems', 'for scripts'],
         ],
         exits: [
-          [EXIT.ok, 'no critical problem, and no app is down'],
+          [EXIT.ok, 'no critical problem, and no app is down or has exited'],
           [EXIT.failed, 'there is a critical problem, or an app is down, waits for its node or cannot return to it'],
           agentSilent,
         ],

@@ -128,9 +128,9 @@ export function isDown(problems: readonly Pick<Problem, 'service' | 'isOutage'>[
 }
 
 /**
- * Whether a monitoring script must be told of a failure: a problem is critical, or an app is down, in part or whole, waits
- * for its node, or cannot return to the address that its clients use. Such an app becomes critical only after a while,
- * so that a failover sends no alert.
+ * Whether a monitoring script must be told of a failure: a problem is critical, or an app is down, in part or whole, has
+ * exited, waits for its node, or cannot return to the address that its clients use. Such an app becomes critical only
+ * after a while, so that a failover sends no alert.
  */
 export function isFailing({ problems, obligations = [] }: Pick<Verdict, 'problems' | 'obligations'>): boolean {
   return problems.some(({ code, severity, service, isOutage, isUnreachable }) => {
@@ -138,7 +138,9 @@ export function isFailing({ problems, obligations = [] }: Pick<Verdict, 'problem
     if (service === undefined) return false;
     const hasFailingReplica = code === 'SERVICE_FAILING' && serviceState(obligations, service) === 'failed';
     const cannotReturn = code === 'SERVICE_ADDRESS_CHANGED' && severity !== 'notice';
-    return isOutage === true || isUnreachable === true || hasFailingReplica || cannotReturn;
+    return (
+      isOutage === true || isUnreachable === true || hasFailingReplica || cannotReturn || code === 'SERVICE_EXITED'
+    );
   });
 }
 
