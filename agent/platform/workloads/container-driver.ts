@@ -374,10 +374,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       throw new Error(`container ${name} is about to start again already`);
   }
 
-  /**
-   * Returns the containers of the previous plan that need no new start. As under Compose, a new version runs exited
-   * containers again.
-   */
+  /** Returns the containers of the previous plan that need no new start. */
   async #takeOver(next: ServiceWorkload, previous: Plan): Promise<readonly string[]> {
     const folder = this.#folderOf(next.name);
     const kept = previous.containers.filter((each) => isKept(each, next));
@@ -387,7 +384,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       const { name, isPermanent } = container;
       const unit = units[index] ?? {};
       folder.writeText(`${name}.restarts`, unit['NRestarts'] ?? '0');
-      const isDone = !isPermanent && previous.version === next.version && hasCompleted(container, folder);
+      const isRepeated = previous.version !== next.version && next.repeated?.includes(name) === true;
+      const isDone = !isPermanent && !isRepeated && hasCompleted(container, folder);
       return isDone || !hasEnded(unit) ? name : [];
     });
   }

@@ -60,8 +60,10 @@ export interface ServiceWorkload
    * They keep their own files.
    */
   readonly unstarted?: readonly string[] | undefined;
-  /** The jobs that have finished under this version before. They count as completed, and are not started. */
+  /** The jobs that have finished before. They count as completed, and are not started. */
   readonly finished?: readonly string[] | undefined;
+  /** The jobs that run again, if they have completed under another version. Other unchanged jobs do not. */
+  readonly repeated?: readonly string[] | undefined;
   readonly network?: ServiceNetwork | undefined;
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;

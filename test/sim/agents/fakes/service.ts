@@ -41,7 +41,7 @@ export class FakeService<Running extends Program> {
     this.stop(this.changedBy(next));
     const needsNoStart = (process: FakeProcess<Running>): boolean =>
       process.state() === 'completed' && !process.isRepeating
-        ? next.version === this.workload.version
+        ? next.version === this.workload.version || next.repeated?.includes(process.name) !== true
         : !['waiting', 'failed'].includes(process.state());
     const kept = this.processes.filter(needsNoStart);
     const { unstarted = [] } = next;

@@ -15,10 +15,11 @@ const WEB = { ...COMMON, restart: 'always', ports: ['8081:8080'] };
 const JOB = { ...COMMON, environment: { JOB: 'x' } };
 const AFTER_JOB = { ...WEB, depends_on: { load: { condition: 'service_completed_successfully' } } };
 
-function up(world: World, services: object) {
+function up(world: World, services: object, env = '') {
   const folder = `${SHARED_FOLDER}/shop`;
   mkdirSync(folder, { recursive: true });
   writeFileSync(`${folder}/compose.yaml`, JSON.stringify({ services, volumes: { data: {} } }));
+  writeFileSync(`${folder}/.env`, env);
   return world.robonet(`app up ${folder} --yes`);
 }
 
@@ -46,7 +47,7 @@ export const scenarios: Record<string, Scenario> = {
     assert.doesNotMatch((await world.robonet('status')).out, /failing|exited|undone/);
   },
 
-  async 'a finished job runs again only for a new version, or after a stop'(world) {
+  async 'a finished job runs again only for an update of its group, or after a stop'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world, { load: JOB, web: AFTER_JOB });
     await inject(world, 'power-cut', world.machines[0], 5_000);
@@ -62,6 +63,56 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('app down shop --yes');
     await up(world, { load: JOB, web: AFTER_JOB });
     assert.equal(await runsOf(world), 4);
+  },
+
+  async 'a finished job runs again only if an update changes it or a container tied to it, and the plan says so'(
+    world,
+  ) {
+    await Owner.setUp(world, 1, 0);
+    const load = { ...JOB, environment: { ...JOB.environment, KEY: '${JOB_PASSWORD}' } };
+    const deploy = async (dash: object, { job = 'first-job', own = 'first-dash', ...environment } = {}) => {
+      const untied = { image: IMAGE, restart: 'always', environment: { KEY: '${DASH_PASSWORD}', ...environment } };
+      const env = `JOB_PASSWORD=${job}\nDASH_PASSWORD=${own}`;
+      const { out, err } = await up(world, { load, web: WEB, dash: { ...untied, ...dash } }, env);
+      return { runs: await runsOf(world), said: out + err };
+    };
+    assert.equal((await deploy({})).runs, 1);
+    for (const edit of [{ RELEASE: '2' }, { BEHAVIOUR: 'exits' }, { own: 'second-dash' }]) {
+      const { runs, said } = await deploy({}, edit);
+      assert.equal(runs, 1, JSON.stringify(edit));
+      assert.deepEqual(said.match(/(Container|finished job) \w+ r.*/g), ['Container dash restarts.']);
+    }
+    const tied = await deploy({ depends_on: ['web'] }, { RELEASE: '3' });
+    assert.equal(tied.runs, 2);
+    assert.match(tied.said, /The finished job load runs again, because the file ties it/);
+    const changed = await deploy({}, { RELEASE: '3', job: 'second-job' });
+    assert.equal(changed.runs, 3);
+    assert.match(changed.said, /The finished job load runs again\./);
+  },
+
+  async 'a finished job stays finished if it ends during an update of another container that is undone'(world) {
+    await Owner.setUp(world, 1, 0);
+    const services = { load: { ...COMMON, restart: 'no' }, web: WEB };
+    const dash = { image: IMAGE, restart: 'always' };
+    await up(world, { ...services, dash });
+    const programOf = (name) => world.machines[0].programs('shop').find(({ context }) => context.container === name);
+    const update = up(world, { ...services, dash: { ...dash, environment: { RELEASE: '2' } } });
+    assert(await world.until(() => programOf('dash')?.context.environment.RELEASE === '2', 60_000, 50));
+    programOf('load').context.exit(0);
+    let hasEnded = false;
+    void update.then(() => {
+      hasEnded = true;
+    });
+    await world.until(
+      () => {
+        if (programOf('dash')?.context.environment.RELEASE === '2') programOf('dash').context.exit(1);
+        return hasEnded;
+      },
+      120_000,
+      500,
+    );
+    assert.match((await update).err, /was undone/);
+    assert.equal(programOf('load'), undefined);
   },
 
   async 'a finished job does not run again when an update is undone after its trial'(world) {
@@ -129,7 +180,9 @@ export const scenarios: Record<string, Scenario> = {
       webOf(world).context.exit(0);
       await sleep(15_000);
       assert.equal(await stateOf(world), 'exited');
-      assert.match((await world.robonet('status')).out, /^warning .*shop has exited/m);
+      const { code, out } = await world.robonet('status');
+      assert.match(out, /^warning .*shop has exited/m);
+      assert.equal(code, 1);
     };
     await up(world, { web: onHost, db: { ...COMMON, restart: 'always' } });
     await quit();
@@ -141,6 +194,7 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('status accept SERVICE_EXITED');
     await sleep(10_000);
     assert.equal(await exitedProblem(world), undefined);
+    await world.must('status');
     assert.match((await world.robonet('status --verbose')).out, /0 of 1 service healthy, 1 exited/);
   },
 };

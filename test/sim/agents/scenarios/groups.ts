@@ -27,6 +27,8 @@ class Villa {
   release = 0;
   /** Further settings of `web`. */
   web: object = { depends_on: ['db'] };
+  /** Further containers. */
+  more: object = {};
   owner: Owner;
   readonly #world: World;
 
@@ -76,6 +78,7 @@ class Villa {
       recorder: { ...common, ports: ['8301:8080'], volumes: ['readings:/data'] },
       db: { ...common, volumes: ['db:/data'] },
       web: { ...common, ...web, volumes: ['web:/data'], ...this.web },
+      ...this.more,
     };
     mkdirSync(FOLDER, { recursive: true });
     const volumes = { readings: {}, db: {}, web: {} };
@@ -296,6 +299,23 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(10_000);
     assert.match(await status(world), /was undone[^]*set aside/);
     assert(await world.until(() => alerts.some((body) => /update of villa .*was undone.*set aside/.test(body))));
+  },
+
+  async 'an unattended update runs no finished job outside its group, whether it is undone or kept'(world) {
+    const villa = new Villa(world);
+    villa.more = { seed: { image: IMAGE, environment: { JOB: 'x' }, volumes: ['readings:/data'] } };
+    await villa.setUp(1);
+    for (const isBroken of [true, false]) {
+      const earlier = villa.program('web');
+      await villa.owner.pushImage(WEB_IMAGE, isBroken ? 'broken' : 'corrected');
+      const update = world.robonet('auto-update app villa --min-age 0 --now --yes');
+      assert(await world.until(() => ![earlier, undefined].includes(villa.program('web')), 60_000, 50));
+      villa.program('web').isBusy = isBroken;
+      const { out, err } = await update;
+      assert.equal((out + err).includes('was undone'), isBroken);
+      await sleep(10_000);
+      assert.equal(villa.volume('recorder').read('runs'), 'x');
+    }
   },
 
   async 'a sole voter approves the permit of a schedule at once, and leaves no request open'(world) {

@@ -5,21 +5,28 @@ import type { Effect } from '../public/deployment.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { SourceReference } from '../records/records.ts';
 import { wholeSource } from '../records/stored-source.ts';
+import type { KnownValues } from '../replicas/container-changes.ts';
 import type { Draft } from './draft.ts';
 
 type Values = ReadonlyMap<string, string>;
 
 export async function changedValues(draft: Draft, spec: ServiceSpec): Promise<readonly Effect[]> {
-  const { name, current, parts } = draft;
+  const { name, current } = draft;
   const before = current?.secrets[PRIVATE_VALUES];
   const after = spec.secrets[PRIVATE_VALUES];
   if (before === undefined || after === undefined || before === after) return [];
-  const old = await valuesOf(draft, parts.records.sourceOf(name));
-  const wanted = draft.privateValues ?? (await valuesOf(draft, draft.source));
-  const names = old === undefined || wanted === undefined ? [] : differingNames(old, wanted);
+  const known = await knownValuesOf(draft);
+  const names = known === undefined ? [] : differingNames(known.before, known.after);
   const text =
     names.length === 0 ? `The private values of ${name} change.` : `These private values change: ${names.join(', ')}.`;
   return [{ kind: 'source', level: 'notice', subject: name, text }];
+}
+
+/** Returns the private values of the app's present source and of the deployment, if the caller may use both. */
+export async function knownValuesOf(draft: Draft): Promise<KnownValues | undefined> {
+  const before = await valuesOf(draft, draft.parts.records.sourceOf(draft.name));
+  const after = draft.privateValues ?? (await valuesOf(draft, draft.source));
+  return before && after && { before, after };
 }
 
 /** Whether the deployment is known to have the private values of the app's present source. */

@@ -1,17 +1,17 @@
 /** What a person must know about a change, besides its fields. */
-import { containerChanges } from '../replicas/container-changes.ts';
 import { describePrivileges, describeProgram, describeNodes } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
 import type { AppSource } from '../public/source.ts';
 import type { ServiceSpec } from '../public/spec.ts';
-import { isPrivileged, versionOf, withdraws, isGlobal } from '../public/versions.ts';
-import { isSelected, matches } from '../cluster/nodes.ts';
+import { isPrivileged, withdraws, isGlobal } from '../public/versions.ts';
+import { matches } from '../cluster/nodes.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import { reservedBytesOf } from '../placement/memory.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { addressEffects } from './address-effects.ts';
 import type { Draft } from './draft.ts';
 import { replacedEdits } from './kept-settings.ts';
+import { restartEffects } from './restart-effects.ts';
 import { sharersOf } from '../cluster/shared-address.ts';
 import { sharedAddressEffects } from './shared-address-effects.ts';
 import { sharedNetworks } from './shared-networks.ts';
@@ -29,7 +29,7 @@ export interface PlannedChange {
 
 export async function effectsOf(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
   return [
-    ...(await restarts(draft, change)),
+    ...(change.isUnchanged ? [] : await restartEffects(draft, change.spec)),
     ...(await lackOfNodes(draft, change)),
     ...singleNodes(draft, change),
     ...(change.isUnchanged || draft.succession !== undefined
@@ -44,36 +44,6 @@ export async function effectsOf(draft: Draft, change: PlannedChange): Promise<re
     ...excessMemory(draft, change),
     ...grants(draft, change),
   ];
-}
-
-async function restarts(draft: Draft, { spec, isUnchanged }: PlannedChange): Promise<readonly Effect[]> {
-  const { name, current, parts } = draft;
-  const { replicas, versions } = parts.records.placementOf(name);
-  const [replica] = replicas;
-  if (isUnchanged || replica === undefined || spec.containers === undefined || spec.replicas === 0) return [];
-  const effect = (subject: string, text: string): Effect => ({ kind: 'restart', level: 'notice', subject, text });
-  const node = parts.nodes.find(replica.node);
-  if (node !== undefined && !isGlobal(spec) && !isSelected(node, spec))
-    return [effect(name, `All containers restart, because ${name} leaves ${node.name}.`)];
-  const { replaced, replacedIfValuesChanged, removed } = containerChanges(versions[replica.version] ?? current, spec);
-  const removals = removed.map((each) => effect(each, `Container ${each} is removed.`));
-  const cause = replica.version === versionOf(spec) ? undefined : await whyAllRestart(draft, replica.node);
-  if (cause !== undefined) return [effect(name, `All containers restart, because ${cause}.`), ...removals];
-  return [
-    ...replaced.map((each) => effect(each, `Container ${each} restarts.`)),
-    ...replacedIfValuesChanged.map((each) =>
-      effect(each, `Container ${each} restarts only if its own private values have changed.`),
-    ),
-    ...removals,
-  ];
-}
-
-async function whyAllRestart({ name, restore, parts }: Draft, node: string): Promise<string | undefined> {
-  if (restore !== undefined) return 'their data is replaced';
-  const report = await parts.nodes.reports()(node);
-  if (report === undefined) return undefined;
-  const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
-  return isAdopted ? 'they were started as one unit' : undefined;
 }
 
 /** Warns of a start that no node can follow. It is accepted, unlike a new version, because a node may be about to return. */

@@ -24,7 +24,7 @@ import { reportVolumes } from './volume-options.ts';
 
 /** The differences from Docker that no particular Compose key causes. They are shown once, when an app is created. */
 const DIFFERENCES_FROM_DOCKER =
-  'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container starts after a reboot unless it has finished.';
+  'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container starts after a reboot unless it has finished. An update of unrelated containers does not run a finished job again.';
 
 export interface CommandRequest extends DeployRequest {
   /** The project's folder in the portable form, if the source was read on this computer. */

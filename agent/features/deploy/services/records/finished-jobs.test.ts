@@ -30,19 +30,33 @@ function node(copy?, replicate = async () => true) {
   return { state, copies, startAgent: () => new FinishedJobs(platform, records, replicate) };
 }
 
-test('a finished job is known after a boot without the store, but not for another version or a later app', () => {
+const SAME = async () => ({ unchanged: ['load'], untied: ['load'] });
+const TIED = async () => ({ unchanged: ['load'], untied: [] });
+
+test('a finished job is known after a boot without the store, but not for a later app', async () => {
   const { state, startAgent } = node();
   startAgent().record(SHOP, ['load']);
   state.definitions.clear();
   const jobs = startAgent();
-  expect([jobs.of(SHOP), jobs.of({ ...SHOP, version: 'v2' })]).toEqual([['load'], []]);
+  expect((await jobs.of(SHOP, TIED)).finished).toEqual(['load']);
   state.definitions.set('shop', { created: 9, value: { spec } });
-  expect(jobs.of(SHOP)).toEqual([]);
+  expect((await jobs.of(SHOP, SAME)).finished).toEqual([]);
 });
 
-test('a record in the store cannot keep a server or a restarted container from starting', () => {
-  const { startAgent } = node({ created: 5, version: 'v1', containers: ['load', 'web', 'sync'] });
-  expect(startAgent().of(SHOP)).toEqual(['load']);
+test('another version repeats a finished job only if it is in the group of the update', async () => {
+  const jobs = node({ created: 5, version: 'v0', containers: ['load'] }).startAgent();
+  expect(await jobs.of(SHOP, SAME)).toEqual({ finished: ['load'], repeated: [] });
+  expect(await jobs.of(SHOP, TIED)).toEqual({ finished: [], repeated: ['load'] });
+});
+
+test('a record in the store cannot keep a server or a restarted container from starting', async () => {
+  const containers = ['load', 'web', 'sync'];
+  for (const version of ['v0', 'v1']) {
+    const jobs = node({ created: 5, version, containers }).startAgent();
+    expect((await jobs.of(SHOP, async () => ({ unchanged: containers, untied: containers }))).finished).toEqual([
+      'load',
+    ]);
+  }
 });
 
 test("a node that was away does not overwrite the record of the app's present version", async () => {

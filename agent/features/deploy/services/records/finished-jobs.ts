@@ -1,6 +1,7 @@
 /**
- * Which containers of an app have finished, so that a boot or a move does not run them again. The node's disk has the
- * record, so that it needs no quorum, and the store has a copy, so that it follows the app to another node.
+ * Which containers of an app have finished, so that neither a boot, a move nor an update of other containers runs them
+ * again. The node's disk has the record, so that it needs no quorum, and the store has a copy, so that it follows the
+ * app to another node.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -11,8 +12,7 @@ import { type FeatureStore, ignoreLostQuorum } from '#agent/platform/store/store
 import { mustKeepRunning } from '#agent/platform/workloads/container-spec.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
-import type { ServiceSpec } from '../public/spec.ts';
-import { isGlobal, versionOf } from '../public/versions.ts';
+import { isGlobal } from '../public/versions.ts';
 import { type Assignment, KEYS, type Records } from './records.ts';
 
 const finishedJobs = z.object({
@@ -29,8 +29,19 @@ type OwnRecord = z.infer<typeof ownRecord>;
 /** Sends an app's writes to its standbys. Resolves to false if one that could take over still lacks them. */
 type Replicate = (name: string) => Promise<boolean>;
 
-/** Returns the containers of a version that are the same in another one. */
-type KeptFrom = (other: ServiceSpec) => readonly string[];
+/** How the version that starts differs from another one. */
+export interface Difference {
+  /** The containers that are the same in both. */
+  readonly unchanged: readonly string[];
+  /** Those of them that are also outside the group of an update between the two. */
+  readonly untied: readonly string[];
+}
+
+/** What a start does with the jobs that have finished before. No job is in both lists. */
+export interface JobsAtStart {
+  readonly finished: readonly string[];
+  readonly repeated: readonly string[];
+}
 
 export class FinishedJobs {
   readonly #replicate: Replicate;
@@ -57,34 +68,38 @@ export class FinishedJobs {
     );
   }
 
-  /** Returns the containers that a start of this version leaves out. Any trusted member can write the store's copy. */
-  of({ name, version, spec }: Assignment, keptFrom: KeptFrom): readonly string[] {
+  /**
+   * Returns which jobs stay finished at a start of this version. An update repeats those of its group, and an undo only
+   * those that it changes. Any trusted member can write the store's copy.
+   */
+  async of(
+    { name, version, spec }: Assignment,
+    differenceFrom: (version: string) => Promise<Difference>,
+  ): Promise<JobsAtStart> {
     // Early in a boot, this node's copy of the store may be older than its own record.
     const created = this.#records.definitions.local.get(name)?.created ?? 0;
     const known = [this.#own.get(name)?.jobs, this.#copyOf(name)].filter((jobs) => jobs !== undefined);
     const current = known.filter((jobs) => jobs.created >= created);
-    const containers =
-      current.find((jobs) => jobs.version === version)?.containers ?? this.#ofUndoneUpdate(name, current, keptFrom);
     const specs = effectiveContainers(spec);
     const isJob = (container: string): boolean => {
       const { restart = 'always', restartsMax } = specs[container] ?? {};
       return (restart !== 'always' || restartsMax !== undefined) && !mustKeepRunning(container, specs);
     };
-    return containers.filter(isJob);
+    const ofVersion = current.find((jobs) => jobs.version === version);
+    if (ofVersion !== undefined) return { finished: ofVersion.containers.filter(isJob), repeated: [] };
+    const finished = new Set<string>();
+    for (const jobs of current.filter(({ containers }) => containers.length > 0)) {
+      const { unchanged, untied } = await differenceFrom(jobs.version);
+      const spared = this.#isBeingUndone(name, jobs.version) ? unchanged : untied;
+      for (const job of jobs.containers) if (spared.includes(job) && isJob(job)) finished.add(job);
+    }
+    const all = new Set(current.flatMap(({ containers }) => containers));
+    return { finished: [...finished], repeated: [...all.difference(finished)] };
   }
 
-  /** Returns the unchanged jobs that have finished under a version which the mesh is undoing. */
-  #ofUndoneUpdate(name: string, records: readonly Jobs[], keptFrom: KeptFrom): readonly string[] {
+  #isBeingUndone(name: string, version: string): boolean {
     const { last } = this.#records.deploymentsOf(name);
-    const jobs = records.find(({ version }) => version === last?.version);
-    if (jobs === undefined || !this.#records.placementOf(name).failed.includes(jobs.version)) return [];
-    // The undo moves the failed version from `spec` to `previous`.
-    const definition = this.#records.definitions.local.get(name)?.value;
-    const failed = [definition?.spec, definition?.previous].find(
-      (each) => each != null && versionOf(each) === jobs.version,
-    );
-    const kept = failed == null ? [] : keptFrom(failed);
-    return jobs.containers.filter((container) => kept.includes(container));
+    return last?.version === version && this.#records.placementOf(name).failed.includes(version);
   }
 
   /** Whether `record` would change anything. */

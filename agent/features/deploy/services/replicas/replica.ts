@@ -43,7 +43,7 @@ interface Host {
   assignmentOf?(version: string): Assignment | undefined;
   /** The containers that must not run. */
   unstartedOf?(assignment: Assignment): readonly string[];
-  /** Remembers the jobs that have finished, so that no later start of this version runs them. */
+  /** Remembers the jobs that have finished, so that a later start need not run them. */
   recordFinished?(assignment: Assignment, containers: readonly string[]): Promise<void>;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;

@@ -2,7 +2,7 @@
 import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
 import { containersUsing } from '#agent/platform/workloads/container-devices.ts';
 import { effectiveContainers } from '../public/containers.ts';
-import { containerChanges, containerFingerprints } from './container-changes.ts';
+import { containerFingerprints } from './container-changes.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import type {
   AttachedVolumes,
@@ -18,6 +18,7 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Assignment } from '../records/records.ts';
 import { PeerUpdates } from './peer-updates.ts';
 import type { Relay } from './relay.ts';
+import { differenceBetween } from './version-difference.ts';
 import { withVariables } from '../records/node-selectors.ts';
 
 export type ProcessState = WorkloadState;
@@ -99,8 +100,10 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       const workload = prepared(assignment, secrets, leftOut);
       const group = workload.group && devices.resolve(assignment.name, workload.group);
       const network = group && (await peers.forStart(assignment));
-      const finished = parts.finishedJobs.of(assignment, (other) => containerChanges(other, assignment.spec).kept);
-      await services.start({ ...workload, group, missingDevices, volumes, network, finished });
+      const jobs = await parts.finishedJobs.of(assignment, (other) =>
+        differenceBetween(parts, other, assignment, secrets),
+      );
+      await services.start({ ...workload, group, missingDevices, volumes, network, ...jobs });
     },
     releaseDevices,
     stopChanged: async (assignment, secrets, keepsServing) => {
