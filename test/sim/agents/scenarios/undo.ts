@@ -248,7 +248,7 @@ export const scenarios: Record<string, Scenario> = {
       const rollback = world.must('app rollback inbox');
       await reaches(world, inbox, isFetching ? '1 spoilt' : '1', 5_000);
       await rollback;
-      assert.match((await update).err, /to end this update now, run `robonet app rollback inbox`/);
+      assert.match((await update).err, /to end this update now, roll inbox back/);
     }
   },
 

@@ -45,9 +45,7 @@ export function deploymentSteps<Order extends DeploymentOrder>(
       // A parent operation follows the rollout itself.
       if (omission !== undefined || isChild === true || endsAtCommit === true)
         return { kind: 'done', result: id, omission };
-      const [ofApp, ofService] =
-        revision === 0 ? [`down ${name}`, `stop ${name}`] : [`rollback ${name}`, `update ${name} --rollback`];
-      const remainder = `The change is stored. To end a new version, run \`robonet app ${ofApp}\`, or \`robonet service ${ofService}\` for a service.`;
+      const remainder = `The change is stored. To end the new version, ${revision === 0 ? `remove ${name}` : `roll ${name} back`}.`;
       return { kind: 'step', step: 'follow', text: `rolling out ${name}`, remainder };
     },
     perform: (step, context) => (step === 'commit' ? commit(context) : follow(context)),

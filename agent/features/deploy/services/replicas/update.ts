@@ -141,7 +141,7 @@ export class Update {
       };
     if (trial !== undefined) {
       const isSlow = detail !== null && trial.isSlow(this.#parts.platform.clock.mono());
-      const exit = `; to end this update now, run \`robonet app rollback ${this.#name}\``;
+      const exit = `; to end this update now, roll ${this.#name} back`;
       return { state: 'starting', detail: isSlow ? detail + exit : detail, isUpdating: true };
     }
     const { kept } = this.#versions();

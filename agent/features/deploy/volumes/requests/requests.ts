@@ -398,7 +398,10 @@ export class Requests {
         nextForOrphaned(service),
       );
     if (!isOnline(this.#parts, record.holder))
-      throw refused(`${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`);
+      throw refused(
+        `${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`,
+        'Try again when it is back.',
+      );
     return record.holder;
   }
 
