@@ -65,7 +65,7 @@ test('Docker serves until the approval, and the app then has the same address an
   await on('c', 'cd /root/proxy; (robonet app up --from-docker --yes; echo "exit $?") >/root/log 2>&1 &');
   const request = await eventually('c', "grep -oP 'robonet approve \\K\\w+' /root/log | head -1 | grep .");
   expect(await on('c', 'docker ps -q')).not.toBe('');
-  expect(await on('laptop', `robonet approve ${request} --yes 2>&1`)).toContain('fill its volumes from Docker');
+  expect(await on('laptop', `robonet approve ${request} --yes 2>&1`)).toContain('volumes from Docker');
   await eventually('c', 'grep ^exit /root/log');
   const log = await on('c', 'cat /root/log');
   expect(log).toContain('exit 0');

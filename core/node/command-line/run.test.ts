@@ -261,6 +261,19 @@ describe('a program', () => {
     closing.abort('output-closed');
     expect((await following).code).toBe(EXIT.ok);
   });
+
+  it('lets a verb choose by its options how long it may clean up', async () => {
+    const verb = {
+      name: 'move',
+      summary: 'clean up slowly',
+      cleanUpMsMax: (invocation) => (invocation.flag('quiet') ? 5_000 : undefined),
+      run: () => new Promise((resolve) => setTimeout(resolve, 50, EXIT.failed)),
+    };
+    const silent = { write: () => undefined };
+    const io = { env: {}, stdout: silent, stderr: silent, signal: AbortSignal.abort('output-closed') };
+    const exitOf = (...argv) => runProgram({ ...spec, cleanUpMsMax: 1, verbs: [verb] }, { ...io, argv });
+    expect([await exitOf('move'), await exitOf('move', '--quiet')]).toEqual([EXIT.ok, EXIT.failed]);
+  });
 });
 
 describe('completion', () => {

@@ -13,7 +13,8 @@ import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
 import { usageFault } from '#core/node/command-line/usage.ts';
-import type { ProgramSpec } from '#core/node/command-line/verb.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 
 const CLEAN_UP_MS_MAX = 2_000;
 
@@ -73,9 +74,10 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       colour: invocation.flag('color'),
     });
     const running = Promise.resolve(choice.verb.run(invocation, { output, env: io.env, signal: io.signal }));
+    const cleanUpMsMax = cleanUpLimitOf(choice.verb, invocation) ?? cleanUpLimitOf(spec, invocation);
     const ended = await Promise.race([
       running.then((code) => code ?? EXIT.ok),
-      interruption(io.signal, choice.verb.cleanUpMsMax ?? spec.cleanUpMsMax ?? CLEAN_UP_MS_MAX),
+      interruption(io.signal, cleanUpMsMax ?? CLEAN_UP_MS_MAX),
     ]);
     return interrupted(io.signal) && choice.verb.endsOnSignal !== true ? EXIT.interrupted : ended;
   } catch (error) {
@@ -97,6 +99,10 @@ function withoutVerb(spec: ProgramSpec, help: string, output: Output, io: Progra
     return reportError(new Fault(ERROR_CODE.invalidCommandLine, 'a command is missing'), output, spec.name);
   io.stderr.write(help);
   return EXIT.usage;
+}
+
+function cleanUpLimitOf({ cleanUpMsMax }: Pick<VerbSpec, 'cleanUpMsMax'>, invocation: Invocation): number | undefined {
+  return typeof cleanUpMsMax === 'function' ? cleanUpMsMax(invocation) : cleanUpMsMax;
 }
 
 function interrupted(signal: AbortSignal): boolean {

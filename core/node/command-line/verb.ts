@@ -65,7 +65,7 @@ export interface VerbSpec {
    * How long the command may clean up after Ctrl-C before the program exits anyway. Defaults to the program's value, or
    * 2 s.
    */
-  readonly cleanUpMsMax?: number;
+  readonly cleanUpMsMax?: number | ((invocation: Invocation) => number | undefined);
   readonly verbs?: readonly VerbSpec[];
   /**
    * Runs the command; absent for a group of commands. Import heavy modules inside this function. Returns an {@link

@@ -9,6 +9,7 @@ import { fetchOptions } from '#agent/features/deploy/volumes/public/fetch-option
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { MINUTE } from '#core/time/time.ts';
 
 function parseTail(text: string): Parsed<number> {
   if (text === 'all') return parsed(Infinity);
@@ -108,6 +109,8 @@ const verbs: readonly VerbSpec[] = [
       ['robonet app up --from-docker', 'the same for this folder and machine; run it with `sudo -E`'],
     ],
     exits: [invalid, [EXIT.partlyFailed, 'the app runs, but an edited file may not have arrived'], ...deployExits],
+    // An interrupted move must first stop and then restart each of Docker's containers.
+    cleanUpMsMax: (invocation) => (invocation.flag('fromDocker') ? 30 * MINUTE : undefined),
     run: async (invocation, context) => {
       if (invocation.flag('fromDocker')) {
         const { namesNode, moveInOnNode } = await import('./move-in-on-node.ts');

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { hasRegistry } from './docker-images.ts';
-import { requireUnused, stopForCopy } from './move-in-command.ts';
+import { conclude, requireUnused, stopForCopy } from './move-in-command.ts';
 import { signForNode } from './move-in-on-node.ts';
 
 test.each([
@@ -98,4 +98,27 @@ test.each([
   ['a file beside a read-only mount', { 'app.db.bak': 'text' }, { RW: false }],
 ])('accepts a container with %s', async (_, files, options) => {
   await expect(stopWith(files, options)).resolves.toEqual(new Map());
+});
+
+test.each([
+  ['restarts Docker if the app was not started', [{ name: 'shop', isMovingIn: true }], true, true],
+  ['restarts Docker if the mesh is silent, and was never asked to start the app', null, false, true],
+  ['leaves Docker stopped if the mesh is silent, and may run the app', null, true, false],
+  ['leaves Docker stopped if the mesh runs the app', [{ name: 'shop', spec: {} }], true, false],
+])('a move that ends %s', async (_, services, mayHaveStarted, restarts) => {
+  const folder = mkdtempSync(`${tmpdir()}/docker-`);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  writeFileSync(`${folder}/calls`, '');
+  writeFileSync(`${folder}/docker`, `#!/bin/sh\necho "$*" >>${folder}/calls`, { mode: 0o755 });
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`);
+  const call = async (method) => {
+    if (services === null) throw new Error('the agent does not answer');
+    return method === 'services.list' ? services : { volumes: [{ service: 'shop' }] };
+  };
+  const containers = [{ Id: '1', State: { Running: true }, HostConfig: { RestartPolicy: { Name: 'always' } } }];
+  await conclude({ call }, 'shop', { containers, stopped: containers, mayHaveStarted });
+  expect(readFileSync(`${folder}/calls`, 'utf8')).toBe(restarts ? 'update --restart=always 1\nrestart 1\n' : '');
 });

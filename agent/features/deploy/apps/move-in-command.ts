@@ -43,9 +43,13 @@ import {
   refused,
   volumesToCopy,
 } from './docker-project.ts';
+import { lockMove, watchCaller } from './move-in-lifetime.ts';
 import { printReport, wantsReports } from './move-in-reports.ts';
 
-export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export async function moveIn(invocation: Invocation, given: VerbContext): Promise<number | undefined> {
+  const isDryRun = invocation.flag('dryRun');
+  using caller = watchCaller(given, wantsReports(given) && !isDryRun);
+  const context = { ...given, signal: caller.lostOrInterrupted };
   const { output, signal } = context;
   const client = clientFor(invocation);
   const reading = await readForMesh(
@@ -60,6 +64,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     throw refused("only root can read Docker's data", `Run the command with \`sudo -E\`. ${ON_ANOTHER_NODE}`);
   if (app.spec.mode === 'global')
     throw refused(`${name} has separate volumes on each node`, 'Use `robonet volume import`.');
+  using _lock = isDryRun ? undefined : await lockMove(name, context);
   await requireUnused(client, name);
   const inDocker = await dockerContainers();
   const containers = matchContainers(app, source.project ?? name, inDocker);
@@ -107,6 +112,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     allowDockerNetworks(name, shared.networks);
     copies = await copyImages(client, app, containers, scratch.path, context);
     let stopped: readonly Matched[] = [];
+    let mayHaveStarted = false;
     let exit: number;
     try {
       const prepared = await prepare(client, requestFor(source, true), confirmed, invocation, context);
@@ -118,9 +124,13 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
       // A program may write its files as it stops.
       const { source: files } = collectSource(readApp(reading.options, [], reading.folders));
       await copyData(client, { ...requestFor(files, true), folder: files.directory, substitutes, live }, app, context);
-      exit = await runDeployment(requestFor(files, false), invocation, context, { confirmed });
+      signal.throwIfAborted();
+      mayHaveStarted = true;
+      // The mesh has all the data now, so the move finishes also without its caller.
+      const finishing = { ...context, signal: caller.interrupted };
+      exit = await runDeployment(requestFor(files, false), invocation, finishing, { confirmed });
     } finally {
-      output.note(await conclude(client, name, containers, stopped).catch(messageOf));
+      output.note(await conclude(client, name, { containers, stopped, mayHaveStarted }).catch(messageOf));
     }
     if (exit !== EXIT.ok) return exit;
     printReport({ moved: name }, context);
@@ -233,23 +243,31 @@ export async function stopForCopy(
   return includeFilesBeside(containers, imported, scratch);
 }
 
+interface Progress {
+  /** Docker's containers as they were before the move. */
+  readonly containers: readonly Matched[];
+  readonly stopped: readonly Matched[];
+  /** True once the mesh may have been asked to start the app. */
+  readonly mayHaveStarted: boolean;
+}
+
 /**
  * Restarts Docker's containers if the app was not started, and returns a message for the user. They stay stopped if the
- * mesh does not respond, because the app must never run in both places at once.
+ * mesh may have started it and does not respond, because the app must never run in both places at once.
  */
-async function conclude(
+export async function conclude(
   client: AgentClient,
   name: string,
-  containers: readonly Matched[],
-  stopped: readonly Matched[],
+  { containers, stopped, mayHaveStarted }: Progress,
 ): Promise<string> {
   const service = await serviceNamed(client, name).catch(() => null);
   const isRunning = containers.some(({ State }) => State.Running);
   const state = isRunning ? 'as before' : 'but stopped; `docker compose start` starts it';
   const notMoved = `${name} was not moved, and is in Docker ${state}.`;
   if (stopped.length === 0 && service?.isMovingIn !== true) return notMoved;
-  if (service === null || (service !== undefined && service.isMovingIn !== true)) {
-    const freesPorts = service !== null && usesWebPortOfNode(service.spec);
+  const mayRunInMesh = service === null ? mayHaveStarted : service !== undefined && service.isMovingIn !== true;
+  if (mayRunInMesh) {
+    const freesPorts = service != null && usesWebPortOfNode(service.spec);
     const proxy = freesPorts ? ', `robonet config set ingress.proxy false --node NODE`' : '';
     return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\`${proxy} and \`docker compose start\`.`;
   }
@@ -259,7 +277,7 @@ async function conclude(
     if (State.Running) await docker('restart', Id);
   }
   // Without the stored app, the next attempt could not tell these volumes from those of an app that has run here.
-  if ((await volumesOf(client, name)).length > 0)
+  if (service === null || (await volumesOf(client, name)).length > 0)
     return `${notMoved} Run the command again, or remove the partial copy with \`robonet app down ${name}\` and \`robonet volume remove ${name}\`.`;
   // Until now, the stopped app has kept the mesh's proxy from taking Docker's ports.
   if (service !== undefined) await client.call('services.stop', { name });

@@ -3,7 +3,7 @@
  * here, so that the admin's key stays on this computer (docs/internals/deployments.md#moving-in).
  */
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -34,9 +34,14 @@ const PASSED_OPTIONS = ['file', 'name', 'profile', 'service', 'envFile', 'on', '
 /**
  * Runs the command in the folder `$1` as `sudo -E` by the folder's owner would, so that `~` in a Compose file is that
  * user's home. Docker and Git run as root, and so must not read that user's settings.
+ *
+ * The command gets a systemd scope of its own. The shell's unit is killed a second after its client has gone, which is too
+ * early for the command to restart Docker's containers.
  */
 const SCRIPT = `cd -- "$1" || exit ${String(EXIT.badInput)}
 shift
+busctl --quiet call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \\
+  StartTransientUnit 'ssa(sv)a(sa(sv))' "robonet-move-$$.scope" fail 1 PIDs au 1 $$ 0 || exit
 SUDO_UID=$(stat -c %u .) SUDO_GID=$(stat -c %g .)
 home=$(getent passwd "$SUDO_UID" | cut -d: -f6)
 export SUDO_UID SUDO_GID DOCKER_CONFIG="$HOME/.docker" GIT_CONFIG_GLOBAL=/dev/null ${REPORTS_VARIABLE}=1
@@ -74,7 +79,12 @@ export async function moveInOnNode(invocation: Invocation, context: VerbContext)
     // Later, the shell reads the terminal.
     await (await currentAdmin(client, context))?.unlock();
     const flags = [...(output.json ? ['--json'] : []), ...(output.quiet ? ['--quiet'] : [])];
-    return runOn(node, [...words, ...flags, '--yes'], onLine, invocation, context);
+    const code = await runOn(node, [...words, ...flags, '--yes'], onLine, invocation, context);
+    if (signal.aborted)
+      output.note(
+        printable(`${node.name} finishes the move if it has copied all data, and otherwise leaves the app in Docker.`),
+      );
+    return code;
   };
   const plan = invocation.flag('yes') ? preview : await preview();
   // The command on the node has printed its error.
@@ -96,7 +106,7 @@ async function runOn(
   words: readonly string[],
   onLine: (line: string) => Promise<void> | void,
   invocation: Invocation,
-  { env }: VerbContext,
+  { env, signal }: VerbContext,
 ): Promise<number> {
   const connection = typedOptions(invocation, ['socket', 'context']);
   const [program = '', ...command] = selfCommand();
@@ -107,6 +117,7 @@ async function runOn(
     stdio: [process.stdin.isTTY ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
   const closed = once(shell, 'close');
+  using _stop = addAbortListener(signal, () => shell.kill('SIGINT'));
   try {
     for await (const line of createInterface({ input: shell.stdout })) await onLine(line);
   } catch (error) {
@@ -134,7 +145,8 @@ export async function signForNode(
         next: 'Read it with `robonet requests`.',
       },
     );
-  context.output.note(...requestLines(view, context.output.notePalette.dim));
+  // The last line counts the approvals, and would suggest that somebody else must act.
+  context.output.note(...requestLines(view, context.output.notePalette.dim).slice(0, -1));
   await approved(client, { request, value: null }, context);
 }
 

@@ -148,6 +148,13 @@ function explainDelegation(key: string, value: Delegation, { current, nameOf }: 
   ]);
 }
 
+function describeMoveIn(name: string, { by, replicas }: NonNullable<Definition['movingIn']>, node: string): string {
+  // A caller without a key has the name of its node.
+  const who = by === node ? `the node ${node}` : `${by}, on the node ${node},`;
+  const started = replicas === 1 ? name : `${name} with ${String(replicas)} replicas`;
+  return `let ${who} fill the app's volumes from Docker, show them in the project's folders, and then start ${started}`;
+}
+
 function explainDefinition(
   name: string,
   next: Definition,
@@ -173,13 +180,7 @@ function explainDefinition(
   const effects = [
     ...(grantsNothing ? [] : [withProgram(danger(run), spec)]),
     ...doubts,
-    ...(movingIn === undefined
-      ? []
-      : [
-          access(
-            `let ${movingIn.by} on ${nameOf(movingIn.node)} fill its volumes from Docker, show them in the project's folders, and then start ${String(movingIn.replicas)} of it`,
-          ),
-        ]),
+    ...(movingIn === undefined ? [] : [access(describeMoveIn(name, movingIn, nameOf(movingIn.node)))]),
     ...(isStop && stored !== undefined ? [loss(`keep ${name} stopped until someone starts it; its data stays`)] : []),
     ...(restore === undefined ? [] : [loss(`return the volumes of ${name} to ${describeRestore(spec, restore)}`)]),
     ...fields,
