@@ -58,3 +58,20 @@ test('an edited variable reaches the app as it is, and the others stay', async (
     { seed: 1 },
   );
 });
+
+test('volumes_from passes on the secrets and configs that come from files, also through another container', () => {
+  const project = {
+    services: {
+      app: { image: 'web', secrets: ['key', 'token'], configs: ['site', 'inline'] },
+      web: { image: 'web', volumes_from: ['app'] },
+      cron: { image: 'web', volumes_from: ['web:ro'], secrets: [{ source: 'token', target: 'key' }] },
+    },
+    secrets: { key: { file: 'key' }, token: { environment: 'TOKEN' } },
+    configs: { site: { file: 'site' }, inline: { content: 'text' } },
+  };
+  const files = { 'compose.yaml': JSON.stringify(project), key: 'secret', site: 'page', '.env': 'TOKEN=other' };
+  const { app, web, cron } = readSource('shop', { files }, []).app.spec.containers;
+  const at = ({ mounts }, path) => mounts.find(({ target }) => target === path);
+  expect(web.mounts).toEqual([at(app, '/site'), at(app, '/run/secrets/key')]);
+  expect(cron.mounts).toEqual([at(app, '/site'), { ...at(app, '/run/secrets/token'), target: '/run/secrets/key' }]);
+});

@@ -150,7 +150,8 @@ export class Mounts {
         ...(this.volumesFrom.get(name) ?? []),
         { container: other, isReadOnly: mode === 'ro' },
       ]);
-      return this.#volumesOf(other, child(draft.project.model, 'services', other)).map(
+      const source = child(draft.project.model, 'services', other);
+      return [...this.#volumesOf(other, source), ...this.#boundFileObjects(source)].map(
         ([, mount]) =>
           [
             item,
@@ -167,6 +168,19 @@ export class Mounts {
     ]);
     this.#resolved.set(name, mounts);
     return mounts;
+  }
+
+  /**
+   * Returns the configs and secrets that come from files. Docker mounts these, so `volumes_from` passes them on. It
+   * copies the others into the container.
+   */
+  #boundFileObjects(service: Field | undefined): (readonly [Field, ContainerMount])[] {
+    const { project, findings } = this.#draft;
+    return (['configs', 'secrets'] as const).flatMap((kind) =>
+      itemsOf(child(service, kind))
+        .filter((item) => child(project.model, kind, textOf(child(item, 'source')), 'file') !== undefined)
+        .flatMap((item) => findings.attempt(() => [[item, this.#fileObject(kind, item)] as const]) ?? []),
+    );
   }
 
   /** Returns a mount for each folder that lies inside a mounted one but has a volume of its own. */
@@ -267,7 +281,9 @@ export class Mounts {
     if (kind === 'folder' && !this.#isWritten(root) && this.#kindOf(root) === undefined)
       return { type: 'files', source: this.#upload(path, item), ...access };
     const volume = this.#useFolder(root, item);
-    if (EXCHANGE_FOLDER.test(basename(path)) && !isLive && !this.#settings.volumes.has(volume))
+    // A volume that exists may be live on a node, wherever this copy of the project is.
+    const becomesCopy = !isLive && !this.#existing.includes(volume);
+    if (EXCHANGE_FOLDER.test(basename(path)) && becomesCopy && !this.#settings.volumes.has(volume))
       findings.warn(
         'exchangeFolder',
         item.at,
