@@ -5,6 +5,7 @@ import { join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { foresee } from '#agent/features/cluster/changes/public/asking.ts';
 import { READ_IMAGES } from '#agent/features/deploy/images/public/rights.ts';
+import { exportedHash, rememberFetched } from '#agent/features/deploy/volumes/public/fetched-files.ts';
 import { rightToRead } from '#agent/features/deploy/volumes/public/rights.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-source.ts';
@@ -104,6 +105,7 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   }
   const run = (): number => {
     write();
+    rememberFetched(context.env, names, (bytes) => exportedHash(name, bytes));
     output.document('app-export', { name, files: names, withheld: view.withheld, command });
     output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${quoteArgv(command)}`));
     if (view.withheld.length > 0)

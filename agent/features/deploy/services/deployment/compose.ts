@@ -34,6 +34,7 @@ import { planImages } from './images.ts';
 import { withPlannedFiles } from './imported-files.ts';
 import { type FileFacts, predecessorOf, withChosenNodes, withKeptSettings } from './kept-settings.ts';
 import { noteKeptVariables } from './kept-values.ts';
+import { withLiveMount } from './live-mounts.ts';
 import { nodeToName, noteCopiedImages } from './move-in.ts';
 import { askAboutLosses, refuseLanAddresses } from './network-checks.ts';
 import { hostsFor, nodesFor, readersAmong } from './placement.ts';
@@ -222,9 +223,10 @@ export async function composeSpec(
     const files = mount.files && digests.get(mount.files);
     return { ...mount, subpath: subpathOf(current, mount), files, ownerFiles: ownerFiles.get(mount.source) };
   };
-  const containers = Object.entries(pinned).map(
-    ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
-  );
+  const containers = Object.entries(pinned).map(([key, each]) => {
+    const mounts = each.mounts?.map((mount) => withLiveMount(complete(mount), current?.containers?.[key], app));
+    return [key, { ...each, mounts }] as const;
+  });
   const spec = withImageVolumes(
     draft,
     { ...app.spec, on, secrets, containers: Object.fromEntries(containers), generation: current?.generation },

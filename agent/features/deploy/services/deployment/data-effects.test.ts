@@ -18,7 +18,11 @@ test.each([
 ])('the plan says what %s means for the data', async (_, spec, directory, expected) => {
   const api = { call: async () => ({ volumes: [{ service: 'shop', name: 'old', kind: 'replicated' }] }) };
   const draft = { name: 'shop', acting: { api }, current: specOf('db:1', 'old'), imports: [] };
-  const effects = await dataEffects(draft, { spec, source: { directory }, earlierSource: { directory: '/a' } });
+  const effects = await dataEffects(draft, {
+    spec,
+    source: { directory },
+    earlierSource: { directory: '/a', files: {} },
+  });
   expect(effects.map(({ level, kind }) => `${level} ${kind}`)).toEqual(expected);
 });
 

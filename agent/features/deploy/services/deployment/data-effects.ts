@@ -1,6 +1,7 @@
 /** What a change means for an app's data. */
 import { inTerminal } from '#core/errors/advice.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { bytesOf } from '../public/compose/source-tree.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { Effect } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
@@ -15,6 +16,7 @@ import type { PlannedChange } from './effects.ts';
 import { filesBesideEffects } from './files-beside.ts';
 import { removedVersion } from './removed-version.ts';
 import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { exportedHash } from '#agent/features/deploy/volumes/public/fetched-files.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { staysWithPaths } from '../placement/devices.ts';
@@ -40,7 +42,7 @@ export async function dataEffects(draft: Draft, change: PlannedChange): Promise<
   if (spec.containers === undefined || (current !== undefined && versionOf(current) === versionOf(spec))) return [];
   const existing = await existingVolumes(acting, name, [current, spec]);
   return [
-    ...otherOrigin(name, change),
+    ...otherOrigin(draft, change),
     ...convertedData(draft, spec),
     ...changedVolumes(draft, change, existing),
     ...(await filesBesideEffects(draft, spec)),
@@ -200,8 +202,19 @@ function renameAdvice({ renamed }: Draft, added: string, unused: string): string
 const originOf = ({ host, directory }: AppSource): string =>
   directory === undefined ? 'the web page or the API' : `${directory}${host === undefined ? '' : ` on ${host}`}`;
 
-function otherOrigin(name: string, { source, earlierSource }: PlannedChange): readonly Effect[] {
+/** Whether the caller's Compose files were exported from `stored`, whatever the caller has edited since. */
+function isExportOf(stored: AppSource, { name, fetched = {} }: Draft): boolean {
+  const matches = Object.entries(stored.files).flatMap(([path, file]) => {
+    const bytes = bytesOf(file);
+    return bytes === null ? [] : [fetched[path] === exportedHash(name, bytes)];
+  });
+  return matches.length > 0 && matches.every(Boolean);
+}
+
+function otherOrigin(draft: Draft, { source, earlierSource }: PlannedChange): readonly Effect[] {
+  const { name } = draft;
   if (source === undefined || earlierSource === undefined || originOf(source) === originOf(earlierSource)) return [];
+  if (isExportOf(earlierSource, draft)) return [];
   const text = `This replaces the app deployed from ${originOf(earlierSource)}, and takes over its data. To keep both, give this one another name.`;
   return [{ kind: 'other-origin', level: 'confirm', subject: name, text }];
 }

@@ -215,6 +215,28 @@ describe('from another computer', () => {
     expect(await deliver()).toBe('by the app, later');
   });
 
+  test('an edit of an exported project leaves the mounts of live folders alone, and raises no false alarm', async () => {
+    const file = (hostname) => composeFile({ hostname, volumes: ['./consume:/consume'] });
+    const files = { 'compose.yaml': file('one'), consume: { content: null } };
+    const onNode = { host: 'attic', directory: '/home/pi/paper', folderUses: { consume: { kind: 'live' } } };
+    await deploy(admin, 'paper', { kind: 'compose', source: { files, ...onNode } });
+    await run('volume', 'import', 'paper/dir.consume', project('scans', { scan: 'letter' }), '--yes');
+    const mounts = async () =>
+      (await admin.call('services.list', {})).find(({ name }) => name === 'paper').spec.containers.web.mounts;
+    const before = await mounts();
+    expect(before).toMatchObject([{ noCopy: true }]);
+
+    const up = (folder, ...flags) => run('app', 'up', folder, '--name', 'paper', ...flags);
+    expect(await up(project('namesake', { 'compose.yaml': file('two') }), '--dry-run')).toContain('This replaces');
+    const folder = join(mesh.folder, 'exported');
+    await run('app', 'export', 'paper', folder);
+    writeFileSync(join(folder, 'compose.yaml'), file('two'));
+    const printed = await up(folder, '--yes');
+    expect(printed).toContain('hostname: one -> two');
+    expect(printed).not.toMatch(/This replaces|becomes a volume/);
+    expect(await mounts()).toEqual(before);
+  });
+
   test('no import is advised for a file that is too large to compare', async () => {
     const { up } = await changedByApp('meter', { 'config/history.db': Buffer.alloc(2 << 20) });
     const printed = await up('--dry-run');

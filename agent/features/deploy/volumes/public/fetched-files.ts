@@ -25,15 +25,23 @@ export function fetchedFiles(env: Environment): Map<string, string> {
   }
 }
 
+/** Returns the hash that marks a file as exported from this app's source. It matches no file of a volume. */
+export const exportedHash = (app: string, bytes: Uint8Array): string =>
+  hash('sha256', Buffer.concat([Buffer.from(`${app}\0`), bytes]));
+
 /** Records files that were just copied, as far as `app up` would compare them. */
-export function rememberFetched(env: Environment, paths: readonly string[]): void {
+export function rememberFetched(
+  env: Environment,
+  paths: readonly string[],
+  hashOf = (bytes: Uint8Array): string => hash('sha256', bytes),
+): void {
   const known = fetchedFiles(env);
   const depthOf = (path: string): number => path.split(sep).length;
   try {
     for (const path of paths.toSorted((a, b) => depthOf(a) - depthOf(b)).slice(0, APP_LIMITS.ownerFilesMax)) {
       const real = realpathSync(path);
       known.delete(real);
-      if (statSync(real).size <= APP_LIMITS.fileBytesMax) known.set(real, hash('sha256', readFileSync(real)));
+      if (statSync(real).size <= APP_LIMITS.fileBytesMax) known.set(real, hashOf(readFileSync(real)));
     }
     asInvokingUser(env, (folder) => {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
