@@ -192,9 +192,10 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(incomplete.code, 2);
     assert.match(incomplete.out + incomplete.err, /such as \/srv\/media\/film/);
     hostFolders.set('/srv/media/film', Buffer.from('later'));
-    const overwritten = await world.robonet('backup restore app1 --yes');
-    assert.equal(overwritten.code, 2);
-    assert.match(overwritten.out + overwritten.err, /its files may differ from the backup's/);
+    const kept = await world.robonet('backup restore app1 --yes');
+    assert.equal(kept.code, 0);
+    assert.match(kept.out + kept.err, /\/srv\/media stays as it is if it holds files/);
+    assert.match(kept.out, /\/srv\/media holds files and was NOT restored/);
     await world.must('app down app1 --yes');
     assert.match(await world.must('backup restore app1 --yes'), /\/srv\/media holds files and was NOT restored/);
   },

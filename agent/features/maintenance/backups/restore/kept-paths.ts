@@ -40,20 +40,6 @@ export async function failuresOfKeptPath(
   }
 }
 
-/**
- * For an app that returns to the backup. Its host path fails even if no file is missing, because files that were
- * overwritten since are not noticed.
- */
-export async function failuresOfUnreverted(
-  api: ApiCaller,
-  saved: SavedState,
-  kept: KeptPath,
-): Promise<RestoreReport['failed']> {
-  const failures = await failuresOfKeptPath(api, saved, kept);
-  if (failures.length > 0) return failures;
-  return [{ name: kept.path, error: `${NOT_FILLED}, and its files may differ from the backup's` }];
-}
-
 /** Returns an evenly spaced sample of the file names. Skips names that are not UTF-8, which cannot be looked up. */
 async function sampleOf(files: AsyncIterable<string>): Promise<string[]> {
   let sample: string[] = [];

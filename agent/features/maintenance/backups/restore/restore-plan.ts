@@ -6,7 +6,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { REMOTE_DEVICE } from '#agent/features/cluster/members/public/remote-mark.ts';
 import { dataPathsOf, describeFill, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
-import { failuresOfKeptPath, failuresOfUnreverted } from './kept-paths.ts';
+import { failuresOfKeptPath } from './kept-paths.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -207,13 +207,16 @@ async function planHostPaths(
     else held.set(path, id);
   }
   return {
-    notes: [...notes, ...Array.from(held.keys(), (path) => `${path} is filled only if it is empty`)],
+    notes: [
+      ...notes,
+      ...Array.from(held.keys(), (path) => `${path} stays as it is if it holds files, and is filled otherwise`),
+    ],
     apply: async () => {
       for (const [path, id] of held) {
         const body = saved.salvage(SERVICE, id, failed);
         const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
         output.line(printable(describeFill(path, node, isFilled)));
-        if (!isFilled) failed.push(...(await failuresOfUnreverted(api, saved, { blob: id, path, node })));
+        if (!isFilled) failed.push(...(await failuresOfKeptPath(api, saved, { blob: id, path, node })));
       }
     },
   };
