@@ -31,7 +31,7 @@ export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
  * volume, even if it is read-only. `live`: a volume that the folder will show. `shown`: a volume that has the folder's
  * files already.
  */
-export type FolderKind = 'host' | 'volume' | 'live' | 'shown';
+export type FolderKind = 'host' | 'volume' | 'live' | 'shown' | 'file';
 
 /** The file system of the computer that has the Compose files. All paths are absolute. */
 export interface Host {

@@ -14,6 +14,10 @@ folder() { action=$1; shift; sh -euc "$SCRIPT" sh $action $top/records id.dir.da
 sh -euc "$SCRIPT" sh install_unit $top/records "$SCRIPT"
 claim() { folder claim $top/project/data proof "$(date +%s.%N)" && sleep 0.05; }
 adopt() { folder set_aside; folder adopted "$(folder add_new_files $volume)"; folder show $volume; }
+claim_file() { echo old >app.db; echo old >$volume/db; folder claim $top/project/app.db proof 0 db; folder note_copy $volume; }
+give_file() { folder give_back $volume 1; grep '' app.db*; }
+store=$volume/.robonet-beside/web/db.companions
+store_wal() { mkdir -p $store; echo rows >$store/stored.db-wal; ln -s "4 $(md5sum <$volume/db | cut -c 1-32)" $store/stamp; }
 `;
 
 test.each([
@@ -111,6 +115,46 @@ test.each([
     'returns the files at an uninstall',
     'claim; adopt; sh -eu ../records/live-folders.sh uninstall $top/records; mountpoint data || cat data/both',
     /not a mountpoint\napp$/,
+  ],
+  [
+    "returns the app's single file, and keeps the owner's edit beside it",
+    'claim_file; echo new >$volume/db; echo edit >app.db; echo first >app.db.before-robonet; give_file; ls -A | wc -l',
+    /^app.db:new\napp.db.before-robonet:first\napp.db.before-robonet-2:edit\n5$/,
+  ],
+  [
+    "leaves the owner's edit of a file that the app has not changed",
+    'claim_file; echo edit >app.db; give_file',
+    /^edit$/,
+  ],
+  [
+    'returns the WAL of a database, and moves an earlier journal aside with its file',
+    'claim_file; store_wal; echo stale >app.db-journal; give_file',
+    /^app.db:old\napp.db-wal:rows\napp.db.before-robonet:old\napp.db.before-robonet-journal:stale$/,
+  ],
+  [
+    'returns no WAL of another state of the database',
+    'claim_file; store_wal; echo new >$volume/db; give_file',
+    /^app.db:new\napp.db.before-robonet:old$/,
+  ],
+  [
+    'takes no WAL from a folder that a link in the volume leads to',
+    'claim_file; store_wal; mv $store $top/other; ln -s $top/other $store; give_file; ls $top/other',
+    /^old\nstamp\nstored.db-wal$/,
+  ],
+  [
+    'returns no link in place of a single file',
+    'claim_file; ln -sf $volume/both $volume/db; folder give_back $volume 1 || cat app.db',
+    /lacks the file db\nold$/,
+  ],
+  [
+    'replaces no single file in a folder of another user',
+    'claim_file; echo new >$volume/db; chown 1001 .; folder give_back $volume 1 || cat app.db',
+    /belongs to another user\nold$/,
+  ],
+  [
+    'returns a single file at an uninstall',
+    'claim_file; echo new >$volume/db; sh -eu ../records/live-folders.sh uninstall $top/records; cat app.db',
+    /^new$/,
   ],
 ])('%s', async (_, script, expected) => {
   const { stdout: printed } = await lan

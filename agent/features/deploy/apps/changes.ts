@@ -1,10 +1,13 @@
 import { volumeTitle } from '#agent/features/deploy/services/public/volume-names.ts';
+import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/support.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import * as z from 'zod';
 import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/changes.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import { appNamed } from './named-app.ts';
 import { renameApp } from './rename-change.ts';
+import { describeReturnedFiles } from './returned-files.ts';
 
 export const removeApp = defineChange({
   name: 'apps.down',
@@ -25,7 +28,10 @@ export const removeApp = defineChange({
     const { name } = context.input;
     const { unconfirmed, skipped } = await stopAndWait(name, context);
     const kept = ` Its volumes stay for the next \`robonet app up\`; \`robonet volume remove ${name}\` deletes them.`;
-    const message = `Removed ${name}.${volumes.length === 0 ? '' : kept}`;
+    const hasFiles = volumes.some((volume) => volume.startsWith(FILE_VOLUME_PREFIX));
+    const own = hasFiles ? await context.api.call('volumes.folders', { service: name }).catch(ignoreFault) : undefined;
+    const removed = `Removed ${name}.${volumes.length === 0 ? '' : kept}`;
+    const message = [removed, ...describeReturnedFiles(own?.folders ?? [])].join(' ');
     return { message, skipped, result: { name, volumes, unconfirmed } };
   },
 });

@@ -26,6 +26,7 @@ import { closedAddressWarnings } from '../public/addresses.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { portsOf, isGlobal, versionOf } from '../public/versions.ts';
+import { projectNodeOf } from '../records/project-node.ts';
 import type { Records } from '../records/records.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
@@ -211,10 +212,10 @@ export class Layouts {
     return { homeNode: home?.node, waitsForReboot: waitsForReboot(spec, home, state.holder) };
   }
 
-  /** Returns the node to which volumes may return now. Those of a removed app go to its live folders to be copied. */
+  /** Returns the node to which volumes may return now. Those of a removed app go to its project to be copied. */
   #returnOf(name: string, { isChosen = false, isUpdating = false }: VolumeState): string | undefined {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
-    if (spec === undefined) return this.#records.deploymentsOf(name).folderNode;
+    if (spec === undefined) return projectNodeOf(this.#records.deploymentsOf(name));
     const { home, proven } = this.#records.placementOf(name);
     const isRolledOut = spec.replicas === 0 || proven[0] === versionOf(spec);
     return home?.absence === 'ready' && isRolledOut && !isChosen && !isUpdating ? home.node : undefined;

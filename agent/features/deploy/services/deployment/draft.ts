@@ -50,6 +50,8 @@ export interface Draft {
   fetched?: Readonly<Record<string, string>> | undefined;
   /** The node that has the app's live folders, if the source comes from there. */
   folderNode?: string | undefined;
+  /** The node whose single files get the app's contents back, if the source comes from there. */
+  fileNode?: string | undefined;
   /** The folders that each resolved image declares as volumes, by digest. An image that cannot be read now is absent. */
   readonly imageVolumes: Map<string, readonly string[]>;
   /** Set if the source has stored private files that `by` may not read. */

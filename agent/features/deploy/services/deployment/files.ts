@@ -27,6 +27,27 @@ export function privateFileDigests(
   return [...app.files].map(([volume, path]) => [volume, project.environmentFiles.has(path) ? digest : undefined]);
 }
 
+/**
+ * Plans the return of the files when the app is removed, and a notice for each new one. Under Docker, the owner and the
+ * app would share these files. Only a source from a computer has any.
+ */
+export function planFileReturns(draft: Draft, translation: Translation): void {
+  const { name, current, effects } = draft;
+  const { app, source, tree } = translation;
+  if (source.host === undefined) return;
+  for (const [volume, file] of app.files) {
+    const isReturned = tree.folderUses.get(file)?.kind === 'file';
+    if (isReturned) draft.fileNode = source.node;
+    if (current?.volumes?.[volume] !== undefined) continue;
+    const path = asTyped(translation, file);
+    const back = isReturned
+      ? "If the app changes its copy, `app down` puts that in the file's place, and keeps your file beside it."
+      : "The app's changes never reach your file; `app cp` fetches them.";
+    const text = `${name} uses a copy of ${path}, so your edits reach it only at the next \`app up\`. ${back}`;
+    effects.push({ kind: 'host-path', level: 'notice', subject: path, text });
+  }
+}
+
 /** Plans the first copy or the edit of each file. Throws if both the owner and the app have changed one. */
 export async function planFiles(
   draft: Draft,

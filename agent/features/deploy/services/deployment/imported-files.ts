@@ -5,7 +5,7 @@ import type { VolumeMount } from '../public/implied-volumes.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { mapContainers } from '../records/saved-service.ts';
 import type { Draft } from './draft.ts';
-import { planFiles } from './files.ts';
+import { planFileReturns, planFiles } from './files.ts';
 import { asTyped, type ExistingVolumes, mayCompareFiles, planEdits } from './folders.ts';
 import type { Translation } from './source.ts';
 
@@ -27,6 +27,7 @@ export async function withPlannedFiles(
   const { current } = draft;
   const { app, tree } = translation;
   const { holder, names } = volumes;
+  planFileReturns(draft, translation);
   const others = new Map(app.files);
   const unedited = new Set<string>();
   for (const [volume, file] of app.files) {

@@ -99,6 +99,7 @@ async function planRequest(
     moveIn: draft.moveIn,
     keepsUnreadableValues: unreadableOrigin !== undefined,
     folderNode: draft.folderNode,
+    fileNode: draft.fileNode,
   };
   const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
 

@@ -158,7 +158,7 @@ async function showFolders(
     return reportFolders(name, live, !isDetached, context);
   }
   // An app that fails still has its new volumes, and the owner will correct its files in the folders.
-  const filled = folders.filter(({ volume }) => volumes.includes(volume));
+  const filled = folders.filter(({ volume, isNewFile }) => volumes.includes(volume) || isNewFile === true);
   if (filled.length > 0) await claimFolders(name, { ...live, folders: filled }, false, context).catch(ignoreFault);
   return false;
 }

@@ -17,6 +17,10 @@ export interface WantedFolder {
   readonly volume: string;
   /** Absolute, and without symbolic links. */
   readonly path: string;
+  /** If `path` is a single file, its name in the volume. Such a file never shows the volume, but gets its contents back. */
+  readonly file?: string | undefined;
+  /** True for a single file that the node has no record of yet. */
+  readonly isNewFile?: boolean;
   /** When the volume was last filled from the folder. */
   readonly since: number;
   /** True if the folder shows the volume already. */
@@ -46,12 +50,12 @@ export async function claimFolders(
   const added = folders.filter(({ isShown }) => !isShown);
   const proofFiles = new Set(added.map(({ path }) => join(dirname(path), PROOF_FILE)));
   try {
-    for (const { path } of added) mkdirSync(path, { recursive: true });
+    for (const { path, file } of added) if (file === undefined) mkdirSync(path, { recursive: true });
     for (const file of proofFiles) {
       rmSync(file, { force: true });
       writeFileSync(file, proof, { mode: 0o600, flag: 'wx' });
     }
-    const claimed = folders.map(({ volume, path, since }) => ({ volume, path, since }));
+    const claimed = folders.map(({ volume, path, since, file }) => ({ volume, path, since, file }));
     await client.call(
       'volumes.claim-folders',
       { service, folders: claimed, proof, isComplete },
@@ -71,7 +75,7 @@ export async function reportFolders(
 ): Promise<boolean> {
   const isNew = ({ volume }: LiveFolder): boolean => wanted.some((each) => each.volume === volume && !each.isShown);
   const isAwaited = (folder: LiveFolder): boolean =>
-    isNew(folder) && folder.state !== 'open' && folder.failure === undefined;
+    isNew(folder) && folder.state !== 'open' && folder.state !== 'copied' && folder.failure === undefined;
   const deadline = systemClock.mono() + (mayWait ? WAIT_MS : 0);
   for (;;) {
     const { folders } = await client.call('volumes.folders', { service }, { signal });
@@ -83,7 +87,10 @@ export async function reportFolders(
   }
 }
 
-function describe({ service, path, state, original, conflict, failure }: LiveFolder, isNew: boolean): string[] {
+function describe(folder: LiveFolder, isNew: boolean): string[] {
+  const { service, path, isFile, state, original, conflict, failure } = folder;
+  if (isFile === true)
+    return failure === undefined ? [] : [`${path} may not get the file of ${service} back: ${failure}`];
   if (failure !== undefined) return [`${path} does not show the files of ${service}: ${failure}`];
   if (state === 'pending') return [`${path} will show the files of ${service} once the app is on this node.`];
   if (state === 'closed')

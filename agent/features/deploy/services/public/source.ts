@@ -23,8 +23,10 @@ export type SourceFile = Readonly<z.infer<typeof sourceFile>>;
 
 const folderUse = z.strictObject({
   kind: z
-    .enum(['host', 'volume', 'live', 'shown'])
-    .describe('a host path, a volume, a volume that the folder will show, or a volume that has its files already'),
+    .enum(['host', 'volume', 'live', 'shown', 'file'])
+    .describe(
+      "a host path, a volume, a volume that the folder will show, a volume that has its files already, or a single file that gets its volume's contents back",
+    ),
   reason: z
     .enum(['outside', 'other-disk', 'project', 'tracked', 'foreign', 'large', 'no-space'])
     .optional()

@@ -7,7 +7,9 @@ function setUp(use, records = []) {
   const logged = (name) => vi.fn(async () => void calls.push(name));
   const mounts = {
     list: async () => records,
-    ...Object.fromEntries(['claim', 'show', 'requireSpace', 'giveBack'].map((name) => [name, logged(name)])),
+    ...Object.fromEntries(
+      ['claim', 'show', 'noteCopy', 'requireSpace', 'giveBack'].map((name) => [name, logged(name)]),
+    ),
   };
   const record = { id: 'id', epoch: 1, volumes: { data: 'replicated' } };
   const lease = { isCurrent: true, deadline: 1 };
@@ -34,7 +36,15 @@ function setUp(use, records = []) {
   return { folders, mounts, calls, round: () => folders.round().then(() => Promise.all(steps)) };
 }
 
-const LIVE = { key: 'id.data', state: 'live', path: '/srv/papers/data', original: '', conflict: '', epoch: 0 };
+const LIVE = {
+  key: 'id.data',
+  state: 'live',
+  path: '/srv/papers/data',
+  file: '',
+  original: '',
+  conflict: '',
+  epoch: 0,
+};
 const claimWith = (proof) => ({ service: 'papers', folders: [{ volume: 'data', path: LIVE.path, since: 0 }], proof });
 
 test("claims a folder only with a proof that begins with this node's challenge", async () => {
@@ -51,6 +61,12 @@ test("returns a removed app's files while the app cannot run, and then accepts n
   await round();
   expect(calls).toEqual(['show', 'requireSpace', 'stop', 'giveBack', 'release']);
   expect(folders.challenge).not.toBe(earlier);
+});
+
+test("returns a removed app's single file while the app cannot run, and never mounts it", async () => {
+  const { calls, round } = setUp('removed', [{ ...LIVE, state: 'copied', file: 'app.db' }]);
+  await round();
+  expect(calls).toEqual(['noteCopy', 'requireSpace', 'stop', 'giveBack', 'release']);
 });
 
 test('keeps showing the volume if the disk lacks the space for its files', async () => {

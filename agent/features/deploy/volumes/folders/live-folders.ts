@@ -22,7 +22,8 @@ const RETRY_MS = MINUTE / 2;
 
 const setIdOf = ({ key }: FolderRecord): string => key.slice(0, key.indexOf('.'));
 const volumeOf = ({ key }: FolderRecord): string => key.slice(key.indexOf('.') + 1);
-const isMounted = ({ state }: FolderRecord): boolean => state !== 'claimed' && state !== 'returned';
+const isMounted = ({ state, file }: FolderRecord): boolean =>
+  file === '' && state !== 'claimed' && state !== 'returned';
 
 /** The folders of some volumes of a set, or of all. */
 interface Selection {
@@ -94,15 +95,22 @@ export class LiveFolders implements FolderControl {
       if (set === undefined || step === 'forget' || (service ?? set.service) !== set.service) return [];
       const { what, failure } = this.#attempts.get(key) ?? {};
       const isOpen = what?.startsWith('show ') === true && failure === undefined;
-      const states = { claimed: 'pending', adopting: 'pending', live: isOpen ? 'open' : 'closed' } as const;
+      const states = {
+        claimed: 'pending',
+        adopting: 'pending',
+        live: isOpen ? 'open' : 'closed',
+        copied: 'copied',
+      } as const;
       const isReturned = record.state === 'returned';
       const isReturning = record.state === 'returning' || (step === 'give-back' && failure === undefined);
       return {
         service: set.service,
         volume: volumeOf(record),
         path,
+        isFile: record.file !== '' || undefined,
         state: isReturned ? 'returned' : isReturning ? 'returning' : states[record.state],
         original: original === '' ? undefined : join(dirname(path), original),
+        journal: record.journal === '' ? undefined : path + record.journal,
         conflict: conflict || undefined,
         failure,
       };
@@ -128,13 +136,14 @@ export class LiveFolders implements FolderControl {
     if (!proof.startsWith(this.challenge))
       throw refused('the proof of ownership has expired', 'Run the command again.');
     try {
-      for (const { volume, path, since } of folders) {
+      for (const { volume, path, since, file } of folders) {
         const key = `${set.id}.${volume}`;
         await this.#lock.run(key, async () => {
           const known = this.#records.find((each) => each.key === key);
-          if (known === undefined || !isMounted(known)) await this.#mounts.claim(key, path, proof, since);
+          if (known === undefined || !isMounted(known)) await this.#mounts.claim(key, path, proof, since, file);
           else if (known.path !== path) throw new Error(`${known.path} shows the volume ${volume} already`);
           else await this.#mounts.setUnwanted(key, false);
+          if (file !== undefined) this.#attempts.delete(key);
           await this.#refresh();
         });
       }
@@ -226,6 +235,7 @@ export class LiveFolders implements FolderControl {
     else if (step === 'close') await mounts.close(key, true);
     else if (step === 'protect') await mounts.protect(key);
     else if (step === 'adopt') await mounts.adopt(key, source);
+    else if (this.#isFile(key)) await mounts.noteCopy(key, source);
     else await mounts.show(key, source);
     await this.#refresh();
   }
@@ -262,10 +272,12 @@ export class LiveFolders implements FolderControl {
     const plan = plans.get(service);
     const source = set === undefined || holder === undefined ? '' : this.#sourceOf(set, volume);
     const isWholeSetDeleted = platform.store.at(KEYS.removed, removal).local.get(id) !== undefined;
-    const isVolumeDeleted = isCurrent && isMounted(folder) && !Object.hasOwn(set.record.volumes, volume);
+    const hadVolume = isMounted(folder) || (folder.state === 'copied' && plan?.use === 'removed');
+    const isVolumeDeleted = isCurrent && hadVolume && !Object.hasOwn(set.record.volumes, volume);
     const isClosed = this.#undoing.has(key) || this.#closures.values().some((each) => covers(each, folder));
     const step = nextFolderStep({
       ...folder,
+      isFile: folder.file !== '',
       isDeleted: isWholeSetDeleted || isVolumeDeleted,
       isUsed: isCurrent && plan !== undefined ? plan.use !== 'removed' : undefined,
       isMovingIn: plan?.isMovingIn === true,
@@ -293,6 +305,10 @@ export class LiveFolders implements FolderControl {
 
   #of(selection: Selection): readonly FolderRecord[] {
     return this.#records.filter((each) => covers(selection, each));
+  }
+
+  #isFile(key: string): boolean {
+    return this.#records.some((each) => each.key === key && each.file !== '');
   }
 
   #load(): Promise<void> {

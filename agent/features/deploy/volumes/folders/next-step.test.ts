@@ -24,6 +24,18 @@ test.each([
   expect(nextFolderStep({ ...SHOWN, ...facts })).toBe(step);
 });
 
+test.each([
+  ['a single file is never mounted', {}, 'note-copy'],
+  ['a single file stays as it is while the data is elsewhere', { lease: 'none' }, 'none'],
+  ['a removed app gives its single file back', { isUsed: false }, 'give-back'],
+  ['only the holder gives a single file back', { isUsed: false, lease: 'ended' }, 'none'],
+  ["a single file stays Docker's until the app has moved in", { state: 'claimed', isMovingIn: true }, 'none'],
+  ['a failed move from Docker gives no single file back', { state: 'claimed', isUsed: false }, 'forget'],
+  ['a file that the project no longer mounts stays as it is', { isUnwanted: true }, 'forget'],
+])('%s', (_, facts, step) => {
+  expect(nextFolderStep({ ...SHOWN, state: 'copied', isFile: true, ...facts })).toBe(step);
+});
+
 test('a new holder does not return the volumes to a node that may be shutting down', () => {
   const facts = { self: 'b', standbys: ['a'], layout: { holder: 'a', nextHolder: 'a', isReturn: true } };
   expect(nextHolderStep({ ...facts, isNew: true })).toEqual({ kind: 'none' });

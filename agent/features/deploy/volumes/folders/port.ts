@@ -13,9 +13,14 @@ export interface FolderRecord {
   /**
    * `claimed`: the folder is untouched. `adopting`: it is renamed, and the volume may lack its new files. `returning`:
    * a whole copy of the volume is about to replace the mount point. `returned`: it is a plain folder again.
+   * `copied` is a single file's state in place of `live`: the file is untouched, and the app uses its volume.
    */
-  readonly state: 'claimed' | 'adopting' | 'live' | 'returning' | 'returned';
+  readonly state: 'claimed' | 'adopting' | 'live' | 'copied' | 'returning' | 'returned';
   readonly path: string;
+  /** If `path` is a single file, its name in the volume. Otherwise ''. */
+  readonly file: string;
+  /** The suffix of the journal that was returned beside a single file, such as `-wal`, or ''. */
+  readonly journal: string;
   /** The name, beside `path`, of the folder's earlier contents. Empty if it had none. */
   readonly original: string;
   /** A file that the original and the volume both had with different contents, or ''. */
@@ -32,13 +37,16 @@ export interface FolderMounts {
   list(): Promise<readonly FolderRecord[]>;
   /**
    * Records a folder. Throws unless the file `.robonet-claim` beside it holds `proof`, and belongs to root or to the
-   * folder's owner. Files that are newer than the time `since` are later added to the volume.
+   * folder's owner. Files that are newer than the time `since` are later added to the volume. For a single
+   * file, `file` is its name in the volume, and the owner of its folder counts.
    */
-  claim(key: string, path: string, proof: string, since: number): Promise<void>;
+  claim(key: string, path: string, proof: string, since: number, file?: string): Promise<void>;
   setUnwanted(key: string, isUnwanted: boolean): Promise<void>;
   /** Sets the folder aside, and adds its new files to the volume. */
   adopt(key: string, volume: string): Promise<void>;
   show(key: string, volume: string): Promise<void>;
+  /** Records that the app uses a copy of a single file. `volume` is '' unless this node has that copy. */
+  noteCopy(key: string, volume: string): Promise<void>;
   /** Makes the folder read-only, or else closes it. */
   protect(key: string): Promise<void>;
   /** Makes opening the folder fail. Throws if a program is writing there, unless `mayInterrupt` is true. */
@@ -52,7 +60,7 @@ export interface FolderMounts {
   forget(key: string): Promise<void>;
 }
 
-const FIELDS = 7;
+const FIELDS = 9;
 const MOUNT_MS = 5 * MINUTE;
 const COPY_MS = 7 * DAY;
 
@@ -74,14 +82,25 @@ function linuxMounts(records: string): FolderMounts {
       isInstalled = true;
       const words = (await outputOf('list', [])).split('\0');
       return Array.from({ length: Math.floor(words.length / FIELDS) }, (_, index) => {
-        const [key = '', state, path = '', original = '', conflict = '', epoch, unwanted] = words.slice(index * FIELDS);
+        const [key = '', state, path = '', original = '', conflict = '', epoch, unwanted, file = '', journal = ''] =
+          words.slice(index * FIELDS);
         const known = state as FolderRecord['state'];
-        return { key, state: known, path, original, conflict, epoch: Number(epoch), isUnwanted: unwanted === 'true' };
+        return {
+          key,
+          state: known,
+          path,
+          file,
+          journal,
+          original,
+          conflict,
+          epoch: Number(epoch),
+          isUnwanted: unwanted === 'true',
+        };
       });
     },
-    async claim(key, path, proof, since) {
+    async claim(key, path, proof, since, file = '') {
       await install();
-      await run('claim', key, path, proof, (since / 1_000).toFixed(3));
+      await run('claim', key, path, proof, (since / 1_000).toFixed(3), file);
     },
     setUnwanted: (key, isUnwanted) => run('set_unwanted', key, String(isUnwanted)),
     async adopt(key, volume) {
@@ -89,6 +108,7 @@ function linuxMounts(records: string): FolderMounts {
       await run('adopted', key, (await outputOf('add_new_files', [key, volume], volume)).trimEnd());
     },
     show: (key, volume) => run('show', key, volume),
+    noteCopy: (key, volume) => run('note_copy', key, volume),
     protect: (key) => run('protect', key),
     close: (key, mayInterrupt) => run('close', key, String(mayInterrupt)),
     watch: (key) => run('watch', key),
@@ -107,6 +127,7 @@ export const FOLDER_MOUNTS: Port<FolderMounts> = {
     setUnwanted: MOUNT_MS,
     adopt: COPY_MS,
     show: MOUNT_MS,
+    noteCopy: MOUNT_MS,
     protect: MOUNT_MS,
     close: MOUNT_MS,
     watch: MOUNT_MS,

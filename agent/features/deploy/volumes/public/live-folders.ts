@@ -1,4 +1,4 @@
-/** The project folders on a node that show a volume. */
+/** The project folders on a node that show a volume, and the single files that get a volume's contents back. */
 import * as z from 'zod';
 import { serviceName, volumeName } from './records.ts';
 
@@ -9,10 +9,14 @@ export const liveFolder = z.object({
   service: serviceName,
   volume: volumeName,
   path: z.string(),
+  isFile: z.boolean().optional().describe('a single file, which never shows its volume'),
   state: z
-    .enum(['pending', 'open', 'closed', 'returning', 'returned'])
-    .describe('`pending`: it waits for its volume; `returned`: it is a plain folder with the files of the removed app'),
+    .enum(['pending', 'open', 'closed', 'copied', 'returning', 'returned'])
+    .describe(
+      '`pending`: it waits for its volume; `copied`: the app uses a copy of this single file; `returned`: it is plain, and has the files of the removed app',
+    ),
   original: z.string().optional().describe("where the folder's earlier contents were put"),
+  journal: z.string().optional().describe("the journal beside a returned file, which has a database's latest changes"),
   conflict: z
     .string()
     .optional()
@@ -33,6 +37,12 @@ export const folderClaim = z.strictObject({
           .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u, { error: 'expected an absolute path without ".."' })
           .describe('without symbolic links'),
         since: z.number().min(0).describe('files that have arrived after this time are added to the volume'),
+        file: z
+          .string()
+          .max(255)
+          .regex(/^(?!\.{1,2}$)[^/\p{Cc}]+$/u, { error: 'expected the name of a file' })
+          .optional()
+          .describe('if `path` is a single file, its name in the volume'),
       }),
     )
     .max(32)

@@ -4,6 +4,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path/posix';
 import { FieldError } from '#agent/lib/compose/field.ts';
 import { startOf } from '#agent/lib/compose/sources.ts';
+import { isWritable } from '#core/node/try-system-call.ts';
 import type { FolderUse } from '../source.ts';
 import { LocalFiles } from './local-files.ts';
 import { isWithin, tooLargeToCopy } from './source-tree.ts';
@@ -29,6 +30,14 @@ export function whyReal(project: string, path: string): FolderUse['reason'] {
 /** Returns the path of a project's folder without the symbolic links that lead to the project. */
 export const physicalPath = (project: string, path: string): string =>
   join(realpathSync(project), relative(project, path));
+
+/** Whether the caller may have a single file replaced: it is a plain file in a folder that belongs to the caller. */
+export function mayReplace(path: string): boolean {
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false;
+  const folder = dirname(realpathSync(path));
+  const uid = process.getuid?.();
+  return (uid === 0 || statSync(folder).uid === uid) && isWritable(folder);
+}
 
 function isTracked(project: string, path: string): boolean {
   // Root may look at a user's repository, but must run none of its programs.

@@ -1,9 +1,10 @@
 /** Decides what each folder that a project mounts by a relative path becomes (docs/reference/apps.md#folders). */
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { relative } from 'node:path/posix';
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { selectClient } from '#agent/cli/connection.ts';
 import type { LiveFolder } from '#agent/features/deploy/volumes/public/live-folders.ts';
+import { FILE_VOLUME_PREFIX } from '#agent/features/deploy/volumes/public/support.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { meetsNeeds, memberNamed } from '#agent/platform/peers/selection.ts';
@@ -13,10 +14,11 @@ import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { fileMountsOf } from '../implied-volumes.ts';
 import type { FolderUse } from '../source.ts';
 import type { ServiceSpec } from '../spec.ts';
 import { errors } from './errors.ts';
-import { exceedsSource, physicalPath, sizeOf, whyReal } from './folder-facts.ts';
+import { exceedsSource, mayReplace, physicalPath, sizeOf, whyReal } from './folder-facts.ts';
 import type { WantedFolder, WantedFolders } from '../live-folders.ts';
 import type { LocalFiles } from './local-files.ts';
 import { isWithin } from './source-tree.ts';
@@ -64,7 +66,8 @@ export async function planFolderUses(
   const { app, existing } = project;
   const uses = new Map<string, FolderUse>();
   // A folder of one computer means nothing to an app on several nodes.
-  const hasFolders = app.mountedFolders.size > 0 || existing.some((volume) => volume.startsWith('dir.'));
+  const hadFolders = existing.some((volume) => volume.startsWith('dir.') || volume.startsWith(FILE_VOLUME_PREFIX));
+  const hasFolders = app.mountedFolders.size > 0 || app.files.size > 0 || hadFolders;
   if (!hasFolders || app.spec.mode === 'global' || app.spec.replicas > 1) return { uses };
   const folders = [...app.mountedFolders].map(([path, each]): Folder => {
     const isVolume = app.folders.has(each.volume);
@@ -73,7 +76,8 @@ export async function planFolderUses(
   const { nodes } = await client.call('status', {}, { signal: context.signal });
   const own = await ownNodeOf(nodes, context);
   const node = own !== undefined && canRun(own.node, nodes, project) ? own.node : undefined;
-  const asksNode = own !== undefined && (existing.length > 0 || folders.some(({ isVolume }) => isVolume));
+  const asksNode =
+    own !== undefined && (existing.length > 0 || app.files.size > 0 || folders.some(({ isVolume }) => isVolume));
   const { challenge = null, folders: known = [] } = asksNode
     ? await own.client.call('volumes.folders', { service: app.name }, { signal: context.signal })
     : {};
@@ -98,13 +102,39 @@ export async function planFolderUses(
     const since = use.kind === 'live' && exists ? await firstDeploymentOf(client, app.name, startedAt) : startedAt;
     wanted.push({ volume, path: physical, since, isShown, needsImport });
   }
+  for (const [volume, path] of node !== undefined && challenge !== null ? app.files : []) {
+    const isInVolume = folders.some((folder) => folder.isVolume && isWithin(folder.path, path));
+    const isKnown = known.some((each) => each.volume === volume && each.state === 'copied');
+    if (isInVolume || !(project.mayClaim || isKnown) || !mayReplace(path)) continue;
+    uses.set(path, { kind: 'file' });
+    const file = nameInVolume(project, volume);
+    if (project.mayClaim)
+      wanted.push({
+        volume,
+        path: realpathSync(path),
+        file,
+        isNewFile: !isKnown,
+        since: startedAt,
+        isShown: false,
+        needsImport: false,
+      });
+  }
   const others = known.filter(
-    ({ volume, state }) => state !== 'returned' && !wanted.some((each) => each.volume === volume),
+    ({ volume, state, isFile }) =>
+      state !== 'returned' && (isFile !== true || project.mayClaim) && !wanted.some((each) => each.volume === volume),
   );
-  requireNoHostPathIn(others, app);
+  requireNoHostPathIn(
+    others.filter(({ isFile }) => isFile !== true),
+    app,
+  );
   if (own === undefined || challenge === null) return { uses, node: node?.aid };
   const live = { client: own.client, node: own.node.aid, folders: wanted, hasOthers: others.length > 0 };
   return { uses, node: node?.aid, live };
+}
+
+/** Returns the name of a single file in its volume, which a renamed file keeps. */
+function nameInVolume({ app, deployed }: LocalProject, volume: string): string | undefined {
+  return ((deployed && fileMountsOf(deployed).get(volume)) ?? fileMountsOf(app.spec).get(volume))?.subpath;
 }
 
 /** Whether the folder can show its volume. A mount inside another would be missing from the outer volume's copies. */

@@ -156,8 +156,9 @@ export async function readForMesh(
 ): Promise<MeshReading> {
   const { signal } = context;
   if (first.app === undefined) return { ...first, volumes: [], isDeployed: false };
-  const { name, spec, mountedFolders } = first.app;
-  const needsDefinition = mountedFolders.size > 0 || mountsHostPath(spec) || !first.findings.warnings.every(isRepeated);
+  const { name, spec, mountedFolders, files } = first.app;
+  const needsDefinition =
+    mountedFolders.size + files.size > 0 || mountsHostPath(spec) || !first.findings.warnings.every(isRepeated);
   const services = needsDefinition ? await client.call('services.list', {}, { signal }) : [];
   const deployed = isNew ? undefined : services.find((each) => each.name === name)?.spec;
   const hasVolumes = (spec.volumes ?? deployed?.volumes) !== undefined;

@@ -7,6 +7,10 @@ shift 2
 
 PROOF=.robonet-claim
 UNIT=robonet-folders.service
+# The suffixes of the journals that a database has beside its file.
+JOURNALS='-wal -journal .wal'
+# `app up` sends no edit of a larger file.
+EDITED_BYTES_MAX=12582912
 
 fail() {
   echo "$1" >&2
@@ -56,8 +60,10 @@ is_mounted() { [ ! -L "$name" ] && findmnt --mountpoint "$path" >/dev/null; }
 
 is_blocked() { [ "$(findmnt -no FSTYPE --mountpoint "$path")" = proc ]; }
 
+is_file() { [ -n "$(field file)" ]; }
+
 # Whether the path is the mount point that `set_aside` has made.
-is_taken() { [ "$state" != claimed ] && { is_mounted || [ "$(stat -c '%u %a %F' "$name" 2>/dev/null)" = '0 0 directory' ]; }; }
+is_taken() { [ "$state" != claimed ] && ! is_file && { is_mounted || [ "$(stat -c '%u %a %F' "$name" 2>/dev/null)" = '0 0 directory' ]; }; }
 
 enter_mount_point() {
   if ! cd -P "$name" || [ "$PWD" != "$path" ]; then fail "$path has changed meanwhile"; fi
@@ -98,7 +104,40 @@ require_owner() {
   [ "$1" = 0 ] || [ "$(stat -c %u . "$name" | uniq)" = "$1" ] || fail "$path belongs to another user"
 }
 
-# claim PATH PROOF SINCE: the owner of the file with the proof is the user who asks.
+# Whether a single file may be replaced for this user. An app often changes the owner of the file itself.
+require_file_owner() {
+  [ "$1" = 0 ] || [ "$(stat -c %u .)" = "$1" ] || fail "the folder of $path belongs to another user"
+  if [ -L "$name" ] || { [ -e "$name" ] && [ ! -f "$name" ]; }; then fail "$path is not a plain file"; fi
+}
+
+# start_of FILE BYTES: follows no link, and never waits for a writer.
+start_of() { dd if="$1" iflag=nofollow,nonblock,count_bytes bs=1M count="$2" status=none; }
+
+# checksum_of FILE: prints nothing for a file that is too large to be edited.
+checksum_of() { [ "$(stat -c %s "$1")" -gt "$EDITED_BYTES_MAX" ] || start_of "$1" "$EDITED_BYTES_MAX" | sha256sum; }
+
+# Prints a name beside the path that is free, also with the suffix of a journal.
+free_name() {
+  aside=$name.before-robonet number=1
+  # shellcheck disable=SC2086 # a list
+  while has_any "$aside" '' -shm $JOURNALS; do
+    number=$((number + 1))
+    aside=$name.before-robonet-$number
+  done
+  printf '%s\n' "$aside"
+}
+
+# has_any PATH SUFFIX...
+has_any() (
+  stem=$1
+  shift
+  for suffix; do
+    if [ -e "$stem$suffix" ] || [ -L "$stem$suffix" ]; then exit 0; fi
+  done
+  exit 1
+)
+
+# claim PATH PROOF SINCE [FILE]: the owner of the file with the proof is the user who asks.
 claim() {
   use_path "$1"
   require_parent
@@ -108,13 +147,15 @@ claim() {
     fail "nothing proves who owns $path"
   fi
   user=$(stat -Lc %u /proc/self/fd/3)
-  require_owner "$user"
+  if [ -n "${4:-}" ]; then require_file_owner "$user"; else require_owner "$user"; fi
   rm -rf "$record"
   mkdir -m 700 "$record"
   put path "$path"
   put user "$user"
   put group "$(stat -Lc %g /proc/self/fd/3)"
   put since "$3"
+  put file "${4:-}"
+  if is_file; then put checksum "$(checksum_of "$name")"; fi
   put state claimed
 }
 
@@ -124,11 +165,7 @@ set_aside() {
   if ! is_taken; then
     if [ -e "$name" ] || [ -L "$name" ]; then
       require_owner "$(field user)"
-      aside=$name.before-robonet number=1
-      while [ -e "$aside" ] || [ -L "$aside" ]; do
-        number=$((number + 1))
-        aside=$name.before-robonet-$number
-      done
+      aside=$(free_name)
       put original "${aside#./}"
       put state adopting
       mv -T "$name" "$aside"
@@ -196,6 +233,12 @@ show() {
   note_mount
 }
 
+# note_copy VOLUME
+note_copy() {
+  [ -z "$1" ] || put volume "$1"
+  put state copied
+}
+
 # close MAY_INTERRUPT
 close() {
   enter_parent && is_taken || return 0
@@ -256,14 +299,8 @@ require_space() {
   [ "$needed" -lt "$free" ] || fail "the disk of $path needs $(((needed - free) / 1024 + 1)) MiB more for the app's files"
 }
 
-# give_back VOLUME EPOCH: the mount point stays until the whole copy is on the disk.
-give_back() {
-  if ! enter_parent || ! is_taken; then
-    # An interrupted run may have lacked only its last step.
-    if [ "$state" = returning ] && [ -d "$path" ]; then put state returned; else forget; fi
-    return 0
-  fi
-  close true
+# stage VOLUME: enters a new folder beside the path, which only root can enter, and copies the volume to `files` there.
+stage() {
   staging=.${name#./}.robonet-returning
   rm -rf --one-file-system "./$staging"
   mkdir -m 700 "./$staging"
@@ -277,6 +314,20 @@ give_back() {
   find files \( -type b -o -type c \) -delete
   find files -type f -perm /111 -exec perl -e 'chown(-1, -1, @ARGV) == @ARGV or die' {} +
   sync -f .
+}
+
+# give_back VOLUME EPOCH
+give_back() { if is_file; then give_back_file "$@"; else give_back_folder "$@"; fi; }
+
+# The mount point stays until the whole copy is on the disk.
+give_back_folder() {
+  if ! enter_parent || ! is_taken; then
+    # An interrupted run may have lacked only its last step.
+    if [ "$state" = returning ] && [ -d "$path" ]; then put state returned; else forget; fi
+    return 0
+  fi
+  close true
+  stage "$1"
   put epoch "$2"
   put state returning
   (enter_parent && remove_mount_point)
@@ -284,6 +335,64 @@ give_back() {
   cd .. || exit
   rmdir "./$staging"
   sync .
+  put state returned
+}
+
+# Moves the staged file to `new`, and its journals beside it. platform/workloads/shell/stored-files.sh describes their
+# copies, which apply only if their stamp matches the file. Those of a stop take precedence over those of a snapshot.
+select_staged_file() {
+  file=$(field file)
+  if [ -L "files/$file" ] || [ ! -f "files/$file" ]; then fail "the volume of $path lacks the file $file"; fi
+  mv -T "files/$file" new
+  stamp="$(stat -c %s new) $(start_of new 64M | md5sum | cut -c 1-32)"
+  for store in files/.robonet-beside/*/"$file".companions files/.robonet-beside/*/"$file".journals; do
+    [ "$(realpath -qm "$store")" = "$PWD/$store" ] && [ "$(readlink "$store/stamp")" = "$stamp" ] || continue
+    for suffix in $JOURNALS; do
+      journal=$store/stored.$file$suffix
+      [ ! -L "$journal" ] && [ -f "$journal" ] && [ -s "$journal" ] || continue
+      mv -T "$journal" "new$suffix"
+      put journal "$suffix"
+    done
+    break
+  done
+}
+
+# Whether the owner's file has all that the staged one has: it is the same, or the app has not changed its copy.
+is_current() {
+  [ -f "../$name" ] || return 1
+  for suffix in $JOURNALS; do
+    if has_any "new$suffix" '' || has_any "../$name$suffix" ''; then
+      [ -f "../$name$suffix" ] && cmp -s "new$suffix" "../$name$suffix" && cmp -s new "../$name" || return 1
+    fi
+  done
+  cmp -s new "../$name" || { [ -n "$(field checksum)" ] && [ "$(checksum_of new)" = "$(field checksum)" ]; }
+}
+
+# The earlier file is renamed together with its journals, which would damage the new one. The new file comes last, so
+# that it is never there without its own.
+give_back_file() {
+  if ! enter_parent; then
+    forget
+    return 0
+  fi
+  require_file_owner "$(field user)"
+  aside=$(free_name)
+  stage "$1"
+  select_staged_file
+  if ! is_current; then
+    if [ -e "../$name" ]; then put original "${aside#./}"; fi
+    for suffix in '' -shm $JOURNALS; do
+      if has_any "../$name$suffix" ''; then mv -T "../$name$suffix" "../$aside$suffix"; fi
+    done
+    for suffix in $JOURNALS ''; do
+      if [ -e "new$suffix" ]; then mv -T "new$suffix" "../$name$suffix"; fi
+    done
+  fi
+  find . -xdev -mindepth 1 -delete
+  cd .. || exit
+  rmdir "./$staging"
+  sync .
+  put epoch "$2"
   put state returned
 }
 
@@ -304,7 +413,8 @@ list() {
     [ -e "$each" ] || continue
     each=${each%/state}
     select_record "${each##*/}"
-    printf '%s\0' "$key" "$state" "$path" "$(field original)" "$(field conflict)" "$(field epoch)" "$(field unwanted)"
+    printf '%s\0' "$key" "$state" "$path" "$(field original)" "$(field conflict)" "$(field epoch)" "$(field unwanted)" \
+      "$(field file)" "$(field journal)"
   done
 }
 
@@ -358,7 +468,7 @@ return_alone() {
     require_space "$volume"
     give_back "$volume" 0
   else
-    echo "$path stays missing, because its files are not on this node. Get them with \`robonet volume export\`."
+    echo "$path lacks the app's files, because they are not on this node. Get them with \`robonet volume export\`."
     forget
   fi
 }
