@@ -77,6 +77,7 @@ interface Request extends Omit<DeployRequest, 'target'> {
   /** True if another program gets stored values that the caller may not read. */
   readonly keepsUnreadableValues?: boolean;
   readonly folderNode?: string | undefined;
+  readonly fileNode?: string | undefined;
 }
 
 interface Changed {
@@ -368,6 +369,7 @@ export class Registry {
       overrides,
       moveIn,
       folderNode,
+      fileNode,
       succession,
     }: Request,
     spec: ServiceSpec,
@@ -399,6 +401,7 @@ export class Registry {
       dockerNode: moveIn === undefined ? records.deploymentsOf(succession?.from ?? name).dockerNode : moveIn.node,
       folderNode: folderNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).folderNode : undefined),
       overrides: overrides ?? records.deploymentsOf(name).overrides,
+      fileNode: fileNode ?? (continues ? records.deploymentsOf(succession?.from ?? name).fileNode : undefined),
       formerNodes: moveIn?.node === undefined ? this.#formerNodesOf(name) : [moveIn.node],
     };
     return { kind: 'put', key: KEYS.deployments + name, value };

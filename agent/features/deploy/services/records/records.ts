@@ -220,6 +220,8 @@ export const deployments = z.object({
   formerNodes: names.optional(),
   /** The home of a service that was removed while it was away from it. Its next deployment takes this over. */
   formerHome: home.optional(),
+  /** The node whose project has single files that get the app's contents back when it is removed. */
+  fileNode: z.string().optional(),
   /** The node on which Docker ran the app before it moved in. */
   dockerNode: z.string().optional(),
   /** The node whose project folders show the app's volumes. The app starts there, and that node becomes its home. */
