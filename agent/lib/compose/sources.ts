@@ -29,7 +29,7 @@ export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
 /**
  * What a folder that is mounted by a relative path becomes, in place of the default. `host`: a host path. `volume`: a
  * volume, even if it is read-only. `live`: a volume that the folder will show. `shown`: a volume that has the folder's
- * files already.
+ * files already. `file`: no folder, but a single file that gets its volume's contents back.
  */
 export type FolderKind = 'host' | 'volume' | 'live' | 'shown' | 'file';
 
