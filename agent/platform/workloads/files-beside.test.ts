@@ -13,6 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { JOURNAL_ARGUMENTS, PERL } from '#agent/features/deploy/volumes/disk/journals.ts';
+import { WITHDRAW_JOURNALS } from '#agent/features/deploy/volumes/disk/shell/scripts.ts';
 import { ServiceFolder } from './container-folder.ts';
 import { SUBPATHS } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
@@ -201,6 +203,23 @@ test.each([
   node.write(files);
   for (const action of actions) node.container(action);
   node.container('run', { volume: 'restored' });
+  expect(node.read('layer/own/app/app.db-wal')).toBe('earlier commits');
+});
+
+test.each([
+  ['a stop', WAL, ['exited'], {}],
+  ['a stop and an edit', WAL, ['exited'], { hostname: 'edited' }],
+  ['a power cut', WAL, [], {}],
+  ['a power cut and an edit', WAL, [], { hostname: 'edited' }],
+  ['a power cut without a WAL', {}, [], {}],
+])('a container gets the WAL of a snapshot that was restored in place after %s', (_case, files, actions, settings) => {
+  const node = runningWith(files);
+  for (const action of actions) node.container(action);
+  const registry = `${node.root}/data/.ungated/.journals`;
+  execFileSync(PERL, ['-e', WITHDRAW_JOURNALS, registry, ...JOURNAL_ARGUMENTS.slice(1), node.root, 'volume']);
+  node.sh('rm -r volume');
+  node.write(journalsIn('volume', 'earlier commits'));
+  node.container('run', settings);
   expect(node.read('layer/own/app/app.db-wal')).toBe('earlier commits');
 });
 

@@ -6,7 +6,7 @@
 # The parent folder of the layer has notes, which Podman deletes with the container:
 #   robonet.gated    exists if its last run had the sync gate's filter
 #   robonet.stored   lists the files that stored-files.sh has copied into a volume since its last run
-#   robonet.mounts   lists the mounted files of its last run
+#   robonet.mounts   lists the mounted files of its last run, or says `restored` once their volume was restored in place
 
 # The limits for the files in one folder that are not companions. They are copied at each stop.
 OTHER_FILES_MAX=100

@@ -159,6 +159,20 @@ async function failLate(world: World, canEarlierUseData: boolean): Promise<{ vil
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'a failed migration is undone with its database if its container mounts a single writable file'(world) {
+    const villa = await new Villa(world).setUp(1);
+    // The simulator has no tar, with which `app up` would upload the file.
+    const [{ spec }] = structuredClone(await world.terminal().api('services.list'));
+    const { web } = spec.containers;
+    web.mounts.push({ type: 'volume', source: 'web', subpath: 'web.yml', isFile: true, target: '/web.yml' });
+    web.environment = { RELEASE: '2', BEHAVIOUR: 'hangs' };
+    await world.terminal().api('services.deploy', { name: 'villa', target: { kind: 'spec', spec } });
+    await villa.reaches('2 web');
+    assert(await world.until(() => villa.holder.workloads.exchange('villa', 'web', 'db'), 5_000, 50));
+    villa.volume('db').write(SPOILT_FILE, 'migrated');
+    await villa.reaches('1', 400_000);
+  },
+
   async 'a failed migration is undone with its database, while an unchanged container serves and records'(world) {
     const villa = await new Villa(world).setUp(1);
     const recorder = villa.program('recorder');

@@ -2,7 +2,7 @@
  * Decides what an update may still undo of a replica's data (docs/internals/updates.md#what-is-undone). Data is undone
  * only if nothing has entered or left the update's group since its snapshot.
  */
-import { mountsWritableFile, writesToShare } from '#agent/platform/workloads/container-spec.ts';
+import { writesToShare } from '#agent/platform/workloads/container-spec.ts';
 import type { Volumes } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import {
   groupToRestore,
@@ -94,10 +94,7 @@ export class UpdateData {
     group: UpdateGroup | undefined,
     triesLeft: number = LIMITS.holdTries,
   ): Promise<boolean> {
-    const part = partOf(spec, group);
-    // After a crash, a container still has the files beside its mounted file. Only a new epoch shows that they are stale.
-    const mayKeepStaleFiles = group !== undefined && Object.values(part.containers ?? {}).some(mountsWritableFile);
-    const canUndo = !hasUnseenInput(part) && !mayKeepStaleFiles && this.#commands === 0;
+    const canUndo = !hasUnseenInput(partOf(spec, group)) && this.#commands === 0;
     // A group's traffic with the other containers is counted in any case.
     if (!canUndo && group === undefined) return false;
     try {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { JOURNAL_ARGUMENTS, PERL, snapshotWithJournals } from './journals.ts';
-import { CHANGE_WATCH, COPY_JOURNALS } from './shell/scripts.ts';
+import { CHANGE_WATCH, COPY_JOURNALS, WITHDRAW_JOURNALS } from './shell/scripts.ts';
 
 const STORE = '.robonet-beside/web/app.db.journals';
 const WAL = 'layer/app/app.db-wal';
@@ -57,7 +57,8 @@ function nodeWith(files) {
   // The script's functions, with a stand-in for what needs btrfs.
   const watch = CHANGE_WATCH.replace(/^ +ioctl\(\$folder, \$BTRFS_IOC_GET.*$/m, '').replace(/^\$\| = 1;[^]*/m, '');
   const isOutdated = () => perl(`${watch} print describe($pool)`, `${root}/live`, '0').endsWith(':1');
-  return { root, write, snapshot, stored, stamp, isOutdated, pause, resume };
+  const withdraw = (volume) => perl(WITHDRAW_JOURNALS, `${root}/live`, volume);
+  return { root, write, snapshot, stored, stamp, withdraw, isOutdated, pause, resume };
 }
 
 const stampOf = (text) => `${text.length} ${createHash('md5').update(text).digest('hex')}`;
@@ -137,4 +138,14 @@ describe.runIf(process.platform === 'linux')('a snapshot of a running container'
       0,
     ]);
   });
+});
+
+test.each([
+  ['data', undefined],
+  ['other', 'commits'],
+])('after a restore of the volume %s, a snapshot has of the WAL that a crash has left: %s', async (volume, wal) => {
+  const { withdraw, snapshot, stored } = nodeWith({ [WAL]: 'commits' });
+  withdraw(volume);
+  await snapshot();
+  expect(stored()).toBe(wal);
 });

@@ -8,7 +8,7 @@ import { JOURNAL_REGISTRY } from '#agent/platform/workloads/containers.ts';
 import type { Pause } from '#agent/platform/workloads/pause.ts';
 import { trySystemCall } from '#core/node/try-system-call.ts';
 import { linesOf } from './run.ts';
-import { COPY_JOURNALS } from './shell/scripts.ts';
+import { COPY_JOURNALS, WITHDRAW_JOURNALS } from './shell/scripts.ts';
 
 export const PERL = '/usr/bin/perl';
 /** The numbers of the system calls `statx` and `lgetxattr` on x86-64 and on ARM64. */
@@ -43,6 +43,12 @@ export async function runJournalScript(
 ): Promise<readonly string[]> {
   if (!hasRegistration(live)) return [];
   return linesOf('exec "$@"', PERL, '-e', COPY_JOURNALS, ...JOURNAL_ARGUMENTS, command, live, ...snapshot);
+}
+
+/** Keeps the journals that stopped containers still have from being applied to these volumes, or copied into them. */
+export async function withdrawJournals(live: string, volumes: readonly string[]): Promise<void> {
+  if (hasRegistration(live))
+    await linesOf('exec "$@"', PERL, '-e', WITHDRAW_JOURNALS, ...JOURNAL_ARGUMENTS, live, ...volumes);
 }
 
 /** Whether the copied journals belong to the state that the snapshot has of their files. */

@@ -5,7 +5,7 @@ import { streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { joinIntoBlocks } from '#core/node/block-pool.ts';
 import { SECOND } from '#core/time/time.ts';
 import { type CopyCalls, type SnapshotOrder, STAGING } from './calls.ts';
-import { runJournalScript, snapshotWithJournals } from './journals.ts';
+import { runJournalScript, snapshotWithJournals, withdrawJournals } from './journals.ts';
 import type { PoolHelpers } from './pool-helpers.ts';
 import { linesOf, outputOf, pathsOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
@@ -21,7 +21,10 @@ export function linuxCopies(helpers: PoolHelpers, runDirectory: string): CopyCal
       origin === null
         ? run(scripts.CREATE_LIVE, copy, live)
         : run(scripts.CLONE_LIVE, copy, live, origin.base, origin.newest, STAGING, ...origin.volumes),
-    restoreVolumes: (copy, live, id, volumes) => run(scripts.RESTORE_VOLUMES, copy, live, id, ...volumes),
+    restoreVolumes: async (copy, live, id, volumes) => {
+      await withdrawJournals(`${copy}/${live}`, volumes);
+      await run(scripts.RESTORE_VOLUMES, copy, live, id, ...volumes);
+    },
     wasWritten: (copy, live, latest) => helpers.wasWritten(`${copy}/${live}`, `${copy}/snapshots/${latest}`),
     snapshot: async (copy, order) => {
       const live = `${copy}/${order.live}`;

@@ -44,9 +44,11 @@ export class GroupUpdates {
     // Until they stopped, the containers could still make the agent keep their data.
     if (set.record.groupTrial === undefined) return;
     if (volumes.length > 0 && !(await this.#fetch(snapshot))) return this.#endWithoutSnapshot();
-    const written = await this.#writtenSince(snapshot, volumes);
+    // After a crash, a container's own layer may have changes to a mounted file that its volume does not show.
+    const written = set.mayHaveFilesBeside ? volumes : await this.#writtenSince(snapshot, volumes);
     if (written.length === 0) return set.edit(withoutTrial);
     await set.disk.runExclusive(async () => {
+      await openLive(set);
       await this.#host.replicator.snapshot('undo');
       await this.#restore(snapshot, written, withoutTrial);
     });

@@ -4,6 +4,7 @@ const script = (...files: readonly string[]): string => shellScript(import.meta.
 
 export const CHANGE_WATCH = shellScript(import.meta.url, 'journal-functions.pl', 'change-watch.pl');
 export const COPY_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl', 'copy-journals.pl');
+export const WITHDRAW_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl', 'withdraw-journals.pl');
 
 export const LOAD = script('copy-functions.sh', 'load.sh');
 export const CLONE_LIVE = script('copy-functions.sh', 'clone-live.sh');
