@@ -546,7 +546,7 @@ describe('a deployment', () => {
     await eventually(async () => expect((await operationOf('deploying slowly')).activity).toBe('rolling out slowly'));
     expect(await client.call('services.cancel', { id: started.id })).toBe(false);
     const { id } = await operationOf('deploying slowly');
-    expect((await a.robonet(['operations', 'cancel', id])).err).toMatch(/too late.*robonet service stop slowly/s);
+    expect((await a.robonet(['operations', 'cancel', id])).err).toMatch(/too late.*remove slowly/s);
     await operationOf('deploying slowly');
     await reaches(started, 'rolling-out');
   });
