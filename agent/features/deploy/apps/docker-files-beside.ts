@@ -3,12 +3,24 @@
  * container's own layer, so a copy of the mounted file lacks what they hold.
  */
 import { spawn } from 'node:child_process';
-import { chownSync, mkdirSync, mkdtempSync, realpathSync, statSync, symlinkSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
+import {
+  chmodSync,
+  chownSync,
+  createReadStream,
+  lstatSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { copyFile, open } from 'node:fs/promises';
 import { basename, join, posix } from 'node:path';
 import { extract, type Header } from 'tar-stream';
 import { docker, type Matched, refused } from './docker-project.ts';
-import { INDEX_SUFFIX, stampOf, storeOf } from './stored-files.ts';
+import { INDEX_SUFFIX, JOURNAL_SUFFIXES, stampOf, storeOf } from './stored-files.ts';
 
 /**
  * Returns a folder in `scratch` for each of the `imported` files that has such files. It has the contents of that file's
@@ -43,6 +55,35 @@ export async function includeFilesBeside(
     }
   return volumes;
 }
+
+/**
+ * Moves the journals of mounted databases out of stopped containers, to beside the mounted file. Call this once the mesh
+ * has the app. A container that kept its journal would apply it to the newer file that `app down` gives back.
+ */
+export async function moveJournalsOut(containers: readonly Matched[]): Promise<void> {
+  using scratch = mkdtempDisposableSync('/var/tmp/robonet-move-');
+  const empty = join(scratch.path, 'empty');
+  for (const each of containers)
+    for (const { Source, Destination, beside } of await filesBeside(each))
+      for (const [suffix, { uid, gid, mode }] of beside) {
+        if (!JOURNAL_SUFFIXES.includes(suffix)) continue;
+        const inContainer = `${each.Id}:${Destination}${suffix}`;
+        const copy = join(scratch.path, 'journal');
+        await docker('cp', inContainer, copy);
+        // With `wx`, root follows no link that the project's owner has put there.
+        await using saved = await open(freePathOf(Source + suffix), 'wx', mode);
+        await saved.writeFile(createReadStream(copy));
+        await saved.chown(uid, gid);
+        await saved.sync();
+        writeFileSync(empty, '');
+        chownSync(empty, uid, gid);
+        chmodSync(empty, mode);
+        await docker('cp', '--archive', empty, inContainer);
+      }
+}
+
+const freePathOf = (path: string): string =>
+  lstatSync(path, { throwIfNoEntry: false }) === undefined ? path : freePathOf(`${path}.docker`);
 
 /** Makes a folder with a copy of the file. */
 async function volumeWith(file: string, scratch: string): Promise<string> {

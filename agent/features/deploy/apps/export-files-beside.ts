@@ -10,10 +10,7 @@ import type { Header } from 'tar-stream';
 import type { ArchiveEntry } from '#agent/features/deploy/images/public/tar-archive.ts';
 import { entriesOf } from '#core/node/local-archive.ts';
 import type { ExportedContainer } from './docker-export.ts';
-import { INDEX_SUFFIX, stampOf, storeOf } from './stored-files.ts';
-
-/** What SQLite adds to a database's name for the files that hold data. */
-const JOURNAL_SUFFIXES = ['-wal', '-journal'];
+import { INDEX_SUFFIX, JOURNAL_SUFFIXES, stampOf, storeOf } from './stored-files.ts';
 
 interface MountedFile {
   readonly container: string;

@@ -43,8 +43,8 @@ test.each([
   expect(hasRegistry(app, { container: 'web', image }, isPulled)).toBe(expected);
 });
 
-/** Stops a container that mounts /app/app.db and has these files in its own layer. `onStop` runs in that layer. */
-function stopWith(files, { onStop = ':', RW = true, isImported = true } = {}) {
+/** A container that mounts /app/app.db and has these files in its own layer. `onStop` runs in that layer. */
+function containerWith(files, { onStop = ':', RW = true } = {}) {
   const folder = mkdtempSync(`${tmpdir()}/docker-`);
   onTestFinished(() => {
     vi.unstubAllEnvs();
@@ -59,18 +59,34 @@ cd ${folder}/layer
 case $1 in
   stop) ${onStop} ;;
   diff) find . -mindepth 1 -printf 'A /%P\\n' ;;
-  cp) if [ "$3" != - ]; then cp ".\${2#*:}" "$3"; elif [ ! -e ../broken ]; then exec tar -c ".\${2#*:}"; fi ;;
+  cp) if [ "$2" = --archive ]; then cp "$3" ".\${4#*:}"; elif [ "$3" != - ]; then cp ".\${2#*:}" "$3"; elif [ ! -e ../broken ]; then exec tar -c ".\${2#*:}"; fi ;;
 esac`;
   writeFileSync(`${folder}/docker`, script, { mode: 0o755 });
   writeFileSync(`${folder}/app.db`, 'pages');
   vi.stubEnv('PATH', `${folder}:${process.env.PATH}`);
   const Mounts = [{ Type: 'bind', Source: `${folder}/app.db`, Destination: '/app/app.db', RW }];
-  return stopForCopy(
-    [{ Id: '1', Name: '/shop-db-1', container: 'db', HostConfig: { RestartPolicy: {} }, Mounts }],
-    isImported ? [`${folder}/app.db`] : [],
-    folder,
-  );
+  const container = {
+    Id: '1',
+    Name: '/shop-db-1',
+    container: 'db',
+    State: {},
+    HostConfig: { RestartPolicy: {} },
+    Mounts,
+  };
+  return { folder, containers: [container] };
 }
+
+function stopWith(files, { isImported = true, ...options } = {}) {
+  const { folder, containers } = containerWith(files, options);
+  return stopForCopy(containers, isImported ? [`${folder}/app.db`] : [], folder);
+}
+
+test("a finished move takes a write-ahead log out of Docker's container, and keeps it beside the database", async () => {
+  const { folder, containers } = containerWith({ 'app.db-wal': 'rows', 'app.db.bak': 'other' });
+  await conclude({ call: async () => [{ name: 'shop', spec: {} }] }, 'shop', { containers, stopped: containers });
+  const paths = ['app.db-wal', 'layer/app/app.db-wal', 'layer/app/app.db.bak'];
+  expect(paths.map((path) => readFileSync(`${folder}/${path}`, 'utf8'))).toEqual(['rows', '', 'other']);
+});
 
 test('puts the write-ahead log of a container into the volume of its mounted file', async () => {
   const [[, volume]] = await stopWith({ 'app.db-wal': 'rows', 'app.db-shm': 'index' });
@@ -118,7 +134,9 @@ test.each([
     if (services === null) throw new Error('the agent does not answer');
     return method === 'services.list' ? services : { volumes: [{ service: 'shop' }] };
   };
-  const containers = [{ Id: '1', State: { Running: true }, HostConfig: { RestartPolicy: { Name: 'always' } } }];
+  const containers = [
+    { Id: '1', Mounts: [], State: { Running: true }, HostConfig: { RestartPolicy: { Name: 'always' } } },
+  ];
   await conclude({ call }, 'shop', { containers, stopped: containers, mayHaveStarted });
   expect(readFileSync(`${folder}/calls`, 'utf8')).toBe(restarts ? 'update --restart=always 1\nrestart 1\n' : '');
 });

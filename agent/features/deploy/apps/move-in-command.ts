@@ -31,7 +31,7 @@ import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { includeFilesBeside } from './docker-files-beside.ts';
+import { includeFilesBeside, moveJournalsOut } from './docker-files-beside.ts';
 import { copyImages } from './docker-images.ts';
 import { requireKnownInternal, sharedWithDocker } from './docker-networks.ts';
 import {
@@ -267,6 +267,7 @@ export async function conclude(
   if (stopped.length === 0 && service?.isMovingIn !== true) return notMoved;
   const mayRunInMesh = service === null ? mayHaveStarted : service !== undefined && service.isMovingIn !== true;
   if (mayRunInMesh) {
+    if (service !== null) await moveJournalsOut(stopped);
     const freesPorts = service != null && usesWebPortOfNode(service.spec);
     const proxy = freesPorts ? ', `robonet config set ingress.proxy false --node NODE`' : '';
     return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\`${proxy} and \`docker compose start\`.`;

@@ -5,6 +5,8 @@ import { pipeline } from 'node:stream/promises';
 
 /** The end of the name of SQLite's index of its WAL, which it rebuilds. */
 export const INDEX_SUFFIX = '-shm';
+/** What SQLite adds to a database's name for the files that hold data. */
+export const JOURNAL_SUFFIXES = ['-wal', '-journal'];
 const STAMPED_BYTES = 64 * 2 ** 20;
 
 /** Returns the folder in the volume that has the copies. */
