@@ -47,8 +47,7 @@ import { lockMove, watchCaller } from './move-in-lifetime.ts';
 import { printReport, wantsReports } from './move-in-reports.ts';
 
 export async function moveIn(invocation: Invocation, given: VerbContext): Promise<number | undefined> {
-  const isDryRun = invocation.flag('dryRun');
-  using caller = watchCaller(given, wantsReports(given) && !isDryRun);
+  using caller = watchCaller(given, wantsReports(given));
   const context = { ...given, signal: caller.lostOrInterrupted };
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -64,7 +63,7 @@ export async function moveIn(invocation: Invocation, given: VerbContext): Promis
     throw refused("only root can read Docker's data", `Run the command with \`sudo -E\`. ${ON_ANOTHER_NODE}`);
   if (app.spec.mode === 'global')
     throw refused(`${name} has separate volumes on each node`, 'Use `robonet volume import`.');
-  using _lock = isDryRun ? undefined : await lockMove(name, context);
+  using _lock = await lockMove(name, context);
   await requireUnused(client, name);
   const inDocker = await dockerContainers();
   const containers = matchContainers(app, source.project ?? name, inDocker);

@@ -62,6 +62,7 @@ export async function moveInOnNode(invocation: Invocation, context: VerbContext)
   const preview = async (): Promise<LocalPlan> => {
     const details: string[] = [];
     const onLine = (line: string): void => {
+      if (reportIn(line) !== undefined) return;
       details.push(line);
       output.line(printable(line));
     };

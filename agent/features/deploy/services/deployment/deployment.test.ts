@@ -539,7 +539,7 @@ describe('a deployment', () => {
     await expect(viewOf('listed')).rejects.toThrow('there is no service');
   });
 
-  test('cannot be cancelled after the commit, and names the command that ends it', async () => {
+  test('cannot be cancelled after the commit, and says how to end it', async () => {
     const spec = { command: ['sleep', '60'], on: ['a'], port: 39_871, health: '/' };
     const started = await client.call('services.deploy', { name: 'slowly', target: { kind: 'spec', spec } });
     onTestFinished(() => client.call('services.stop', { name: 'slowly' }, { timeoutMs: 0 }));
