@@ -97,9 +97,9 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
   const privateFiles = [...(source.privateFiles ?? []), ...files];
   const result = files.length === 0 ? withVariables : reread({ ...withVariables.source, privateFiles }, files);
 
-  // Files are stored encrypted, but a writable one is also in a volume. An admin's app with a volume is protected.
+  // Files are stored encrypted, but a writable one is also in a volume.
   const hasProtectedVolumes =
-    parts.permissions.isProtected(name) || parts.platform.authority.isAdmin(by) || result.app.privateValues.size > 0;
+    parts.permissions.protects(name, result.app.spec, by) || result.app.privateValues.size > 0;
   for (const file of hasProtectedVolumes ? [] : writable) {
     const text = `${file} seems to hold a password. It is writable, so it is kept in a volume, which every node may read because ${name} is not protected. Mount it with :ro, or move the password to .env.`;
     draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });

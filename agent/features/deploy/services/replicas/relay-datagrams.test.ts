@@ -16,15 +16,15 @@ function readInPieces(bytes, sizes) {
   return datagrams;
 }
 
-test('datagrams keep their flows, bounds and order, however the stream is cut', () => {
+test('datagrams keep their flows, bounds and order, however the stream is cut', async () => {
   const payload = fc.uint8Array({ maxLength: 600, size: 'max' }).map((bytes) => Buffer.from(bytes));
   const property = fc.property(fc.array(fc.record({ flow: fc.ipV4(), payload })), pieceSizes, (datagrams, sizes) => {
     expect(readInPieces(Buffer.concat(datagrams.map(frameOf)), sizes)).toEqual(datagrams);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });
 
-test('arbitrary bytes give exactly their complete frames', () => {
+test('arbitrary bytes give exactly their complete frames', async () => {
   // Small bytes make short lengths, and so complete frames.
   const streams = fc.array(fc.oneof(fc.constant(0), fc.nat(8), fc.nat(255)), { maxLength: 200, size: 'max' });
   const property = fc.property(streams, pieceSizes, (numbers, sizes) => {
@@ -34,7 +34,7 @@ test('arbitrary bytes give exactly their complete frames', () => {
     expect(Buffer.concat([framed, rest])).toEqual(bytes);
     expect(rest.length < 6 || rest.length < 6 + rest.readUInt16BE(4)).toBe(true);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 test.each([0, 255, 256, 65_507])('a datagram of %i bytes arrives whole', (length) => {
