@@ -102,8 +102,7 @@ async function tryExample(example: Example, scene: Scene, reader: Reader): Promi
   const command = await filledIn(example.text, scene, reader);
   const isPromptAHost = example.prompt !== 'laptop' && reader.lab.hosts.some(({ name }) => name === example.prompt);
   const typing = isPromptAHost ? { on: example.prompt, ...treatment } : treatment;
-  const exit = (reader.seat === 'node' ? treatment.exitWithoutKey : undefined) ?? treatment.exit;
-  const failure = faultOf(await reader.type(command, typing), { ...treatment, exit });
+  const failure = faultOf(await reader.type(command, typing), treatment);
   if (failure === undefined) await treatment.after?.(reader);
   return failure;
 }

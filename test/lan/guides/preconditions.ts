@@ -9,7 +9,6 @@ import { tinyImage } from '../stage/container-image.ts';
 import { nodesOf } from '../stage/documents.ts';
 import { blankMachine, HOME, IMAGE, NODES, READERS_NODE, USER } from './default-mesh.ts';
 import type { Reader } from './reader.ts';
-import type { Treatment } from './scene.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../../docs/examples');
 const MINISIGN = '/usr/bin/minisign';
@@ -111,13 +110,10 @@ export async function bootAgain(reader: Reader, name: string): Promise<void> {
   await reader.until(`robonet run --on ${name} -- true`);
 }
 
-/** Without an admin's key, the first backup creates no recovery key, and is incomplete. The reader then does what it advises. */
-export const FIRST_BACKUP: Treatment = {
-  exitWithoutKey: 2,
-  async after(reader) {
-    if (reader.seat === 'node') await reader.run('robonet backup key', 'robonet backup run');
-  },
-};
+/** Without an admin's key, the first backup creates no recovery key. The guide says to create it beforehand. */
+export async function createRecoveryKey(reader: Reader): Promise<void> {
+  if (reader.seat === 'node') await reader.run('robonet backup key');
+}
 
 export const RECOVERY_KEY = '~/.config/robonet/recovery-*.key';
 export const SCHEDULE_BACKUP = 'robonet backup run /mnt/usb/backup --on attic --every 1d';

@@ -34,8 +34,6 @@ export interface Treatment extends Typing {
   readonly prints?: RegExp;
   /** The exit code that the guide's situation calls for, if not 0. */
   readonly exit?: number;
-  /** The same, for a reader without a key only. */
-  readonly exitWithoutKey?: number;
 }
 
 export type Scenes = Readonly<Record<string, Scene>>;

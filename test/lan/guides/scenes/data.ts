@@ -4,9 +4,9 @@ import { UsbDisk } from '../../stage/usb-disk.ts';
 import { READERS_NODE } from '../default-mesh.ts';
 import {
   bootAgain,
+  createRecoveryKey,
   cutPower,
   deployApp,
-  FIRST_BACKUP,
   installProgram,
   RECOVERY_KEY,
   SCHEDULE_BACKUP,
@@ -62,7 +62,7 @@ export const data: Scenes = {
       );
     },
     examples: {
-      '--at 03:00': FIRST_BACKUP,
+      '--at 03:00': { before: createRecoveryKey },
       // As the guide says, only a restore with an admin's key runs on a node.
       '--resume': { on: 'laptop', before: startSlowRestore },
       '--cancel': { on: 'laptop' },
@@ -75,7 +75,7 @@ export const data: Scenes = {
   'debian-release': {
     async prepare(reader) {
       await deployApp(reader, 'notes');
-      if (reader.seat === 'node') await reader.run('robonet backup key');
+      await createRecoveryKey(reader);
       await reader.run(SCHEDULE_BACKUP);
       await reader.run(`cp ${RECOVERY_KEY} recovery.key`);
     },

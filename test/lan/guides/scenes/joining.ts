@@ -8,8 +8,8 @@ import { blankMachine, HOME, USER } from '../default-mesh.ts';
 import {
   addOperator,
   copyExample,
+  createRecoveryKey,
   cutPower,
-  FIRST_BACKUP,
   onEachNode,
   pushFeedsImages,
   replaceCard,
@@ -63,7 +63,7 @@ export const joining: Scenes = {
         },
         prints: /feeds: 1 of 1 replicas healthy on \S+\n +http:\/\/feeds\.local/,
       },
-      'backup run': FIRST_BACKUP,
+      'backup run': { before: createRecoveryKey },
       'backup drill': { prints: /feeds: ok/ },
       'ui pair': { until: /Scan the QR code/ },
     },
