@@ -193,7 +193,7 @@ test('an unchanged mesh adds no generation, and a new recovery key seals the sec
   await must(a, `backup run ${path('backup')}`);
   expect(generations()).toBe(2);
   expect(await problemsOf(a)).not.toContain('BACKUP_INCOMPLETE');
-  expect((await must(a, 'status')).out).toMatch(/idle: backed up .* ago, never restored in a drill/);
+  expect((await must(a, 'status --verbose')).out).toMatch(/idle: backed up .* ago, never restored in a drill/);
 });
 
 test('a restore fails if the state is damaged or was never written', async () => {
@@ -288,7 +288,9 @@ test("a member without a key cannot end the warning about an admin's restore", a
 test('a definition that nobody approved gets no host path and no secret', async () => {
   const spec = serviceSpec.parse({ command: ['true'], replicas: 0, grant: { write: ['/srv/robonet-test'] } });
   await b.platform('services').store.put('trusted/definitions/forged', { spec, previous: null });
-  await eventually(async () => expect((await must(a, 'status')).out).toContain('forged has data and no backup'));
+  await eventually(async () =>
+    expect((await must(a, 'status --verbose')).out).toContain('forged has data and no backup'),
+  );
   const blob = { kind: 'service', id: 'host forged /srv/robonet-test' };
   const { streams } = b.platform('backups');
   await expect(text(streams.open('a', 'backups.blob-here', blob))).rejects.toThrow('only an admin');

@@ -346,7 +346,8 @@ select_staged_file() {
   mv -T "files/$file" new
   stamp="$(stat -c %s new) $(start_of new 64M | md5sum | cut -c 1-32)"
   for store in files/.robonet-beside/*/"$file".companions files/.robonet-beside/*/"$file".journals; do
-    [ "$(realpath -qm "$store")" = "$PWD/$store" ] && [ "$(readlink "$store/stamp")" = "$stamp" ] || continue
+    [ "$(realpath -qm "$store")" = "$PWD/$store" ] || continue
+    [ "$(readlink "$store/stamp")" = "$stamp" ] || continue
     for suffix in $JOURNALS; do
       journal=$store/stored.$file$suffix
       [ ! -L "$journal" ] && [ -f "$journal" ] && [ -s "$journal" ] || continue
