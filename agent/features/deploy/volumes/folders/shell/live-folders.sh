@@ -350,7 +350,7 @@ select_staged_file() {
     [ "$(readlink "$store/stamp")" = "$stamp" ] || continue
     for suffix in $JOURNALS; do
       journal=$store/stored.$file$suffix
-      [ ! -L "$journal" ] && [ -f "$journal" ] && [ -s "$journal" ] || continue
+      if [ -L "$journal" ] || [ ! -f "$journal" ] || [ ! -s "$journal" ]; then continue; fi
       mv -T "$journal" "new$suffix"
       put journal "$suffix"
     done
