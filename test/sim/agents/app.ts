@@ -16,6 +16,8 @@ export interface Write {
   readonly wall: number;
   /** Why no automatic failover may lose it. */
   durability?: 'synced' | 'older than 30 s';
+  /** True if it was lost before it was durable, and the app has had it back since its last loss. */
+  isRecovered?: boolean;
 }
 
 /** The owner has asked for older data. */

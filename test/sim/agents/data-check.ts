@@ -59,7 +59,7 @@ export class DataCheck {
       this.#world.faults.hasClockJumped || (wall >= since - SLACK_MS && wall <= (until ?? Infinity) + SLACK_MS);
     const isChosen = (write: Write): boolean =>
       app.extras.includes('failover: always') || losses.some((loss) => loss.isAccepted && covers(loss, write));
-    const durable = lost.filter((write) => write.durability !== undefined && !isChosen(write));
+    const durable = lost.filter((write) => write.durability !== undefined && !write.isRecovered && !isChosen(write));
     if (durable.length > 0)
       this.#world.history.fail('saved-stays-saved', `${app.name} lost ${describe(durable)}: ${durable[0]!.durability}`);
     const unstated = lost.filter((write) => !losses.some((loss) => covers(loss, write)));
@@ -125,6 +125,7 @@ export class DataCheck {
     if (rewind !== undefined && found !== app.head && !mayBeFailover) app.rewinds.delete(rewind);
     // Data that has not changed since is the same after a rewind, and can get a write before the command ends.
     if (rewind !== undefined && now() - app.servedAt > 1_000) rewind.isMet = true;
+    if (found !== app.head) markRecovered(app, found);
     app.head = found;
     for (const confirmed of [...app.rewinds].filter(({ isConfirmed }) => isConfirmed)) {
       app.rewinds.delete(confirmed);
@@ -136,6 +137,7 @@ export class DataCheck {
     if (rewind !== undefined) return;
     if (this.isLossStatedLater) return;
     app.lost.push(...lost);
+    for (const write of lost) write.isRecovered = false;
     for (const write of lost) if (app.servedAt - write.at > WRITEBACK_MS) write.durability ??= 'older than 30 s';
     // A fault in an app's first moments can lose all its writes.
     if (found === undefined && !faults.wasActiveBy(lost.at(-1)!.at + FIRST_COPY_MS))
@@ -144,6 +146,12 @@ export class DataCheck {
       history.fail('loss-needs-fault', `${app.name} lost ${describe(lost)}, although its holder had no fault`);
     void this.checkStated(app, machine, lost);
   }
+}
+
+/** A restore of a snapshot that was set aside brings lost writes back. Later syncs then cover them too. */
+function markRecovered({ lost }: App, head: Write | undefined): void {
+  for (let write = head; write !== undefined; write = write.parent)
+    if (write.durability === undefined && lost.includes(write)) write.isRecovered = true;
 }
 
 function describe(writes: readonly Write[]): string {

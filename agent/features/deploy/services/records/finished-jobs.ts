@@ -33,7 +33,7 @@ type Replicate = (name: string) => Promise<boolean>;
 export interface Difference {
   /** The containers that are the same in both. */
   readonly unchanged: readonly string[];
-  /** Those of them that are also outside the group of an update between the two. */
+  /** The unchanged containers that are also outside the update's group. */
   readonly untied: readonly string[];
 }
 
