@@ -131,9 +131,11 @@ async function hasCompleteStandby(world: World): Promise<boolean> {
 /** Adds a webhook as the receiver of alerts. Returns the list to which it appends each request's body. */
 async function receiveAlerts(world: World): Promise<string[]> {
   const bodies: string[] = [];
-  createServer(async (request, response) => {
-    bodies.push(await text(request));
-    response.end();
+  createServer((request, response) => {
+    void text(request).then((body) => {
+      bodies.push(body);
+      response.end();
+    });
   }).listen(8080);
   writeFileSync(`${SHARED_FOLDER}/alerts.yaml`, `receivers: [{webhook: "http://${world.main.host.address}:8080/"}]`);
   await world.must(`alerts apply ${SHARED_FOLDER}/alerts.yaml`);
