@@ -1,5 +1,5 @@
 /** The format of an encrypted value: a header that names its key, followed by the ciphertext. */
-import { bytesEqual, concat, hex } from '#core/bytes/bytes.ts';
+import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { ENCRYPTION_LIMITS as LIMITS } from './limits.ts';
@@ -26,13 +26,17 @@ export interface Envelope {
   readonly ciphertext: Uint8Array;
 }
 
+const scratch = new RmpWriter();
+
+/** Returns a view that is valid until the next call. */
 export function encodeHeader(keyId: Uint8Array, scope: string, nonce: Uint8Array, excerpt: Uint8Array): Uint8Array {
-  const writer = new RmpWriter(64 + excerpt.length);
+  const writer = scratch.reset();
+  writer.raw(MAGIC);
   writer.bin(keyId);
   writer.str(scope);
   writer.bin(nonce);
   writer.bin(excerpt);
-  return concat(MAGIC, writer.copy());
+  return writer.written();
 }
 
 /** A binary value that only begins like an envelope is not encrypted. */

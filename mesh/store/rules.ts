@@ -57,9 +57,14 @@ function checkRule(
     : { code: STORE_ERRORS.forbidden, text: `only ${WRITER_NAMES[writers]} can write keys under "${prefix}"` };
 }
 
+/** Returns the first segment of a key, such as `kv/`, or '' if the key has no slash. */
+export function namespaceOf(key: string): string {
+  return key.slice(0, key.indexOf('/') + 1);
+}
+
 /** The prefixes whose quotas a key counts against: the whole store, its first segment, and matching rules. */
 export function quotaPrefixes(rules: readonly Rule[], key: string): readonly string[] {
-  const namespace = key.slice(0, key.indexOf('/') + 1);
+  const namespace = namespaceOf(key);
   const prefixes = namespace === '' ? [''] : ['', namespace];
   for (const { prefix, quotaBytes } of rules)
     if (quotaBytes !== null && prefix !== namespace && key.startsWith(prefix)) prefixes.push(prefix);

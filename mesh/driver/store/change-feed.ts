@@ -1,9 +1,19 @@
 /** Delivers the changes of this node's copy of the store to watchers. */
 import { Fault } from '#core/errors/fault.ts';
+import { namespaceOf } from '#mesh/store/rules.ts';
 import { StoreState } from '#mesh/store/state.ts';
 import { type Change, STORE_ERRORS } from '#mesh/store/types.ts';
 
 const EMPTY = new StoreState();
+
+interface Subscription {
+  readonly prefix: string;
+  /** The first segment of the prefix. It rules out most subscriptions without a look at each changed key. */
+  readonly namespace: string;
+  readonly listener: () => void;
+  /** Whether a call of the listener is scheduled. */
+  isDue: boolean;
+}
 
 /**
  * Notifies watchers of changes to the store. It outlives the state object, which a snapshot or a new incarnation
@@ -17,40 +27,50 @@ export class ChangeFeed {
    * epoch are invalid.
    */
   #epoch = 0;
-  /** A counter that rises when this node's keys change, and with them possibly every value that it reads. */
-  #keyChanges = 0;
-  readonly #listeners = new Set<() => void>();
+  readonly #subscriptions = new Set<Subscription>();
+  readonly #watchers = new Set<() => void>();
 
   get state(): StoreState {
     return this.#state;
   }
 
-  /** Takes the store's current state, which is null outside a mesh, and notifies the watchers if it has changed. */
+  /**
+   * Takes the store's current state, which is null outside a mesh, and notifies the watchers if it has changed.
+   * `hasOtherKeys` means that this node's keys have changed, and with them possibly every value that it reads.
+   */
   observe(current: StoreState | null, hasOtherKeys = false): void {
     const state = current ?? EMPTY;
-    if (hasOtherKeys) this.#keyChanges += 1;
-    else if (state === this.#state && state.revision === this.#revision) return;
-    if (state.revision < this.#revision) this.#epoch += 1;
+    if (!hasOtherKeys && state === this.#state && state.revision === this.#revision) return;
+    const isRewound = state.revision < this.#revision;
+    if (isRewound) this.#epoch += 1;
+    const changes = hasOtherKeys || isRewound ? undefined : state.history.after(this.#revision, '');
     this.#state = state;
     this.#revision = state.revision;
-    // Listeners may call back into the node, so they run after its step.
-    for (const listener of this.#listeners) queueMicrotask(listener);
+    // Watchers and listeners may call back into the node, so they run after its step.
+    for (const wake of this.#watchers) queueMicrotask(wake);
+    this.#notify(changes);
   }
 
   onChange(prefix: string, listener: () => void): () => void {
-    let seen = this.#state.revision;
-    let epoch = this.#epoch;
-    let keyChanges = this.#keyChanges;
-    const check = (): void => {
-      const isChanged =
-        epoch !== this.#epoch || keyChanges !== this.#keyChanges || !this.#state.history.isQuiet(seen, prefix);
-      seen = this.#state.revision;
-      epoch = this.#epoch;
-      keyChanges = this.#keyChanges;
-      if (isChanged && this.#listeners.has(check)) listener();
-    };
-    this.#listeners.add(check);
-    return () => void this.#listeners.delete(check);
+    const subscription = { prefix, namespace: namespaceOf(prefix), listener, isDue: false };
+    this.#subscriptions.add(subscription);
+    return () => void this.#subscriptions.delete(subscription);
+  }
+
+  /** Schedules the listeners whose prefix has changed. `changes` is undefined if any key may have changed. */
+  #notify(changes: readonly Change[] | undefined): void {
+    const namespaces = new Set(['']);
+    for (const { key } of changes ?? []) namespaces.add(namespaceOf(key));
+    const isAffected = ({ namespace, prefix }: Subscription): boolean =>
+      changes === undefined || (namespaces.has(namespace) && changes.some(({ key }) => key.startsWith(prefix)));
+    for (const subscription of this.#subscriptions) {
+      if (subscription.isDue || !isAffected(subscription)) continue;
+      subscription.isDue = true;
+      queueMicrotask(() => {
+        subscription.isDue = false;
+        if (this.#subscriptions.has(subscription)) subscription.listener();
+      });
+    }
   }
 
   async *watch(prefix: string, after: number, signal: AbortSignal): AsyncGenerator<Change> {
@@ -66,7 +86,7 @@ export class ChangeFeed {
       new Promise((resolve) => {
         resume = resolve;
       });
-    this.#listeners.add(wake);
+    this.#watchers.add(wake);
     signal.addEventListener('abort', wake);
     try {
       while (!signal.aborted) {
@@ -86,7 +106,7 @@ export class ChangeFeed {
             yield { key, revision: at, entry, ...(changes[index + 1]?.revision === at && { hasMore: true }) };
       }
     } finally {
-      this.#listeners.delete(wake);
+      this.#watchers.delete(wake);
       signal.removeEventListener('abort', wake);
     }
   }

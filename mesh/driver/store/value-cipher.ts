@@ -23,6 +23,8 @@ export interface KeySource {
 }
 
 const NO_EXCERPT = new Uint8Array(0);
+/** The random bytes that are fetched at once for nonces. A call of the generator costs as much as encrypting a value. */
+const NONCE_POOL_BYTES = 1_024;
 
 export class ValueCipher {
   audienceOf: AudienceOf = () => undefined;
@@ -33,7 +35,7 @@ export class ValueCipher {
   #decrypted = new WeakMap<Entry, Entry>();
 
   constructor(entropy: Entropy) {
-    this.#entropy = entropy;
+    this.#entropy = pooled(entropy);
   }
 
   /** False on a remote device. */
@@ -115,4 +117,18 @@ export class ValueCipher {
     }
     return decrypted;
   }
+}
+
+/** Returns a source that fetches random bytes in advance, and hands out each byte once. */
+function pooled(entropy: Entropy): Entropy {
+  let pool: Uint8Array = new Uint8Array(0);
+  let used = 0;
+  return (byteCount) => {
+    if (used + byteCount > pool.length) {
+      pool = entropy(Math.max(byteCount, NONCE_POOL_BYTES));
+      used = 0;
+    }
+    used += byteCount;
+    return pool.subarray(used - byteCount, used);
+  };
 }

@@ -13,10 +13,14 @@ export const kv: Feature = {
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {
     const check = (): void => {
-      if (store.raw.local.list('kv/data/', { limit: 1 }).entries.length > 0) wake();
+      if (store.raw.local.list('kv/data/', { limit: 1 }).entries.length === 0) return;
+      // The check decrypts values, so it must not run again for every write.
+      unsubscribe();
+      wake();
     };
+    const unsubscribe = store.onChange('data/', check);
     check();
-    return store.onChange('data/', check);
+    return unsubscribe;
   },
   backup: () => import('./backup.ts'),
 };
