@@ -60,7 +60,7 @@ test('E-11: a transaction for approval has the same limit with encryption as wit
 
 test('E-13: an unencrypted value that resembles an encrypted one is read as written, or refused', async () => {
   const { store } = await found();
-  const envelope = encodeHeader(new Uint8Array(8), '', new Uint8Array(12), new Uint8Array(0));
+  const envelope = encodeHeader(new Uint8Array(8), '', new Uint8Array(12), new Uint8Array(0)).slice();
   await store.put('app/a', envelope.subarray(0, 10));
   await expect(store.put('app/a', envelope)).rejects.toThrow('the format of');
   expect((await store.get('app/a'))!.value).toEqual(envelope.subarray(0, 10));

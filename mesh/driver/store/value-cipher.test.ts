@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { utf8 } from '#core/bytes/bytes.ts';
+import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import { overheadOf } from '#mesh/encryption/envelope.ts';
+import { decodeEnvelope, overheadOf } from '#mesh/encryption/envelope.ts';
 import { Keyring } from '#mesh/encryption/keyring.ts';
 import { ValueCipher } from './value-cipher.ts';
 
@@ -30,4 +30,13 @@ test("a value's length is known without its key", () => {
   const [{ value }] = cipher.encrypt([{ kind: 'put', key: 'kv/a', value: plaintext }]).writes;
   expect(value.length - overheadOf(value)).toBe(12);
   expect(overheadOf(plaintext)).toBe(0);
+});
+
+test('every value gets its own nonce, and can be decrypted after later values were encrypted', () => {
+  const keyring = new Keyring(createNodeCrypto());
+  const cipher = cipherOf(keyring, () => utf8(''));
+  const writes = Array.from({ length: 300 }, (_, index) => ({ kind: 'put', key: 'kv/a', value: utf8(`${index}`) }));
+  const values = cipher.encrypt(writes).writes.map(({ value }) => value);
+  expect(new Set(values.map((value) => hex(decodeEnvelope(value).nonce))).size).toBe(300);
+  expect(values.map((value) => keyring.decrypt(value))).toEqual(writes.map(({ value }) => value));
 });
