@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -78,6 +79,30 @@ describe('the local API', () => {
     expect(statSync(join(folder, 'run')).mode & 0o777).toBe(0o750);
     await server.close();
     expect(existsSync(path)).toBe(false);
+  });
+
+  it('starts the writes that arrive together on several connections in the same tick', async () => {
+    const path = join(folder, 'agent.sock');
+    const steps = [];
+    const put = ({ key }) => {
+      steps.push('write');
+      process.nextTick(() => steps.push('tick'));
+      return { key, revision: 1 };
+    };
+    const route = fakeRouter({ 'kv.put': put });
+    const server = await serveApi({ path, route, authority: fakeAuthority, events, onProblem: () => undefined });
+    const sockets = [connect(path), connect(path)];
+    const body = '{"key":"a","value":"b"}';
+    const putOn = (socket) => {
+      socket.write(`POST /v1/kv.put HTTP/1.1\r\nhost: agent\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+      return once(socket, 'data');
+    };
+    for (const socket of sockets) await putOn(socket);
+    expect(steps.splice(0)).toEqual(['write', 'tick', 'write', 'tick']);
+    await Promise.all(sockets.map(putOn));
+    expect(steps).toEqual(['write', 'write', 'tick', 'tick']);
+    for (const socket of sockets) socket.destroy();
+    await server.close();
   });
 
   it('carries a fault with code, text and next step to the command line', async () => {

@@ -8,6 +8,7 @@ import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { setImmediate as endOfTurn } from 'node:timers/promises';
 import type { Authority } from '#agent/platform/authority/authority.ts';
 import type { ApiRouter } from '#agent/platform/contract/contract.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -92,9 +93,10 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   }
   const streams = new Set<ServerResponse>();
   const remote = new Set<Duplex>();
+  const batchStart = sharedEndOfTurn();
   // Uploads may take longer than Node's default request timeout.
   const server = createServer({ requestTimeout: 0, maxHeaderSize: 2 * BODY_BYTES_MAX }, (request, response) => {
-    void serve(request, response, options, streams)
+    void serve(request, response, options, streams, batchStart)
       .catch((error: unknown) => answerError(response, error))
       // An unread body would block the next request on this connection.
       .finally(() => request.resume());
@@ -128,11 +130,28 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   };
 }
 
+/**
+ * Returns a function that waits until this event-loop turn has read every ready socket. All callers of one turn get the
+ * same promise, so they continue together, before any `process.nextTick` callback.
+ */
+function sharedEndOfTurn(): () => Promise<void> {
+  let shared: Promise<void> | undefined;
+  const wait = async (): Promise<void> => {
+    await endOfTurn();
+    shared = undefined;
+  };
+  return () => {
+    shared ??= wait();
+    return shared;
+  };
+}
+
 async function serve(
   request: IncomingMessage,
   response: ServerResponse,
   options: ApiServerOptions,
   streams: Set<ServerResponse>,
+  batchStart: () => Promise<void>,
 ): Promise<void> {
   const target = request.url ?? '/';
   const path = PLAIN_PATH.test(target) ? target : new URL(target, ORIGIN).pathname;
@@ -167,6 +186,7 @@ async function serve(
     throw new Fault(ERROR_CODE.invalidRequest, `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, {
       next: 'Correct it, or leave it out.',
     });
+  if (route.spec.isBatched === true) await batchStart();
   const input = validate(route.spec.input, await readInput(request, route.spec.upload === true));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;

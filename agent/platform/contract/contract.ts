@@ -60,6 +60,11 @@ export interface ApiMethodSpec extends Recorded, Effects {
   readonly previewsWithout?: string;
   /** The handler reads the request's `body`. */
   readonly upload?: true;
+  /**
+   * The local API starts the calls that arrive in one event-loop turn together, so that their writes to the store share
+   * one step of the mesh node and one log entry.
+   */
+  readonly isBatched?: true;
 }
 
 /** A method that members call on each other. Both ends validate; use `z.object`, which ignores fields added by newer agents. */

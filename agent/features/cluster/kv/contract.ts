@@ -50,6 +50,7 @@ export const contract = {
       safeguard: 'undo',
       timeline: 'set kv values',
       isFrequent: true,
+      isBatched: true,
       input: z
         .strictObject({
           key,
@@ -93,6 +94,7 @@ export const contract = {
       safeguard: 'undo',
       timeline: 'delete kv values',
       isFrequent: true,
+      isBatched: true,
       input: z.strictObject({ key, prefix: flag, ifRevision: revision.optional(), dryRun: flag }),
       output: deletion,
     },
