@@ -238,7 +238,7 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   // A short body arrives with its headers, and needs no iterator.
   const declaredBytes = Number(request.headers['content-length']);
   const isBuffered = declaredBytes > 0 && declaredBytes === request.readableLength;
-  if (isBuffered && declaredBytes <= BODY_BYTES_MAX) return parseInput(request.read() as Buffer);
+  if (isBuffered && declaredBytes <= BODY_BYTES_MAX) return parseInput(request.read(declaredBytes) as Buffer);
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request.iterator({ destroyOnReturn: false })) {

@@ -10,8 +10,8 @@ const scopeKey = home.derive(home.currentKey({ from: 0, to: 0 }, randomBytes), '
 const encrypted = { value: home.encrypt(scopeKey, utf8('private'), randomBytes) };
 const plain = { value: utf8('public') };
 const CHANGES = [
-  { revision: 1, entry: encrypted, previous: null },
-  { revision: 2, entry: plain, previous: encrypted },
+  { key: 'kv/a', revision: 1, entry: encrypted, previous: null },
+  { key: 'kv/a', revision: 2, entry: plain, previous: encrypted },
 ];
 
 function storeWith(keyring: Keyring): NodeStore {
@@ -32,5 +32,5 @@ test("a remote device's changes lack the values that it can read with a borrowed
   device.addScopeKeys([scopeKey], 'lent');
   const store = storeWith(device);
   expect(store.decrypt(encrypted).value).toEqual(utf8('private'));
-  expect(store.storedChanges('')).toEqual([{ revision: 2, entry: plain, previous: null }]);
+  expect(store.storedChanges('')).toEqual([{ key: 'kv/a', revision: 2, entry: plain, previous: null }]);
 });
