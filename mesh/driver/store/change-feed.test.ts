@@ -9,7 +9,7 @@ const PREFIXES = ['', 'k', 'kv/', 'kv/a', 'kv/b', 'kvs/', 'plain'];
 function start() {
   const feed = new ChangeFeed();
   const state = new StoreState();
-  const called = [];
+  const called: string[] = [];
   const stops = PREFIXES.map((prefix) => feed.onChange(prefix, () => called.push(prefix)));
   return {
     feed,
