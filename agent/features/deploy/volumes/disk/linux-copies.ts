@@ -80,7 +80,7 @@ async function takeSnapshots(orders: readonly (SnapshotOrder & { readonly copy: 
     id,
     surplus.join(' '),
   ]);
-  const reports = (await outputOf(scripts.SNAPSHOT, ...words)).split('\0');
+  const reports = (await outputOf(scripts.SNAPSHOT, scripts.SNAPSHOT_TOGETHER, ...words)).split('\0');
   return orders.map(
     ({ copy }) =>
       reports.find((report) => report.startsWith(`${copy} `))?.slice(copy.length + 1) ?? 'the snapshot was interrupted',

@@ -3,6 +3,7 @@ import { shellScript } from '#core/node/shell-script.ts';
 const script = (...files: readonly string[]): string => shellScript(import.meta.url, 'functions.sh', ...files);
 
 export const CHANGE_WATCH = shellScript(import.meta.url, 'journal-functions.pl', 'change-watch.pl');
+export const SNAPSHOT_TOGETHER = shellScript(import.meta.url, 'snapshot-together.pl');
 export const COPY_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl', 'copy-journals.pl');
 export const WITHDRAW_JOURNALS = shellScript(import.meta.url, 'journal-functions.pl', 'withdraw-journals.pl');
 
