@@ -98,7 +98,7 @@ export class MovingNode {
 
   async #arrive(): Promise<void> {
     await this.app.untilServing();
-    const device = await shellOn(this.host, 'findmnt -nvo SOURCE -T /mnt/*/robonet/*/volumes/data/pool.img');
+    const device = await shellOn(this.host, 'findmnt -nvo SOURCE -T /mnt/*/robonet/*/volumes/data/pool*');
     assert.equal(device, this.#target);
     this.#moves += 1;
   }

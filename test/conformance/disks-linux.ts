@@ -1,10 +1,13 @@
 /** Runs the cases on the real ports, as root in a lab host. The argument is a blank loop device. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { globSync, utimesSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
+import { BACKUP_LABEL } from '#agent/features/maintenance/disks/mounts.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';
 import { linuxMachine } from '#agent/platform/machine/machine.ts';
 import { diskCases } from './disks.ts';
@@ -29,7 +32,37 @@ async function desktopMount(disks, device: string): Promise<void> {
   }
   assert.equal((await disks.describe([device]))[0].contents[0].isSpare, true);
   await format();
+  await disks.format(device, (await disks.describe([device]))[0].id, BACKUP_LABEL);
+  assert.equal((await disks.describe([device]))[0].contents[0].type, 'ext4', 'a disk for backups');
   sh('wipefs -aq "$0"');
+}
+
+async function poolOnBtrfsDisk({ disks, volumes }, device: string): Promise<void> {
+  const folder = '/mnt/robonet-test/robonet/watched';
+  const copy = `${POOL}/db.0123456789ab`;
+  const data = `${copy}/live-1/data`;
+  volumes.makeFolder(folder);
+  await volumes.mount(folder, 0, 0);
+  await volumes.load(copy);
+  await volumes.createLive(copy, 'live-1', null);
+  await volumes.createVolume(data, '/none');
+  write(data, 'note', 'one');
+  await volumes.snapshot(copy, { live: 'live-1', id: '1-1-1', volumes: ['data'], surplus: [] });
+  assert.equal(await volumes.wasWritten(copy, 'live-1', '1-1-1'), false);
+
+  const [{ uuid }] = (await disks.describe([device]))[0].contents;
+  const commits = () => readFileSync(`/sys/fs/btrfs/${uuid}/commit_stats`, 'latin1').split('\n')[0];
+  const before = commits();
+  write(folder, 'other', 'text');
+  assert.equal(await volumes.wasWritten(copy, 'live-1', '1-1-1'), false, 'a file outside the pool is no change');
+  writeFileSync(join(data, 'note'), 'two', { flag: 'r+' });
+  assert.equal(await volumes.wasWritten(copy, 'live-1', '1-1-1'), true);
+  assert.equal(commits(), before, 'looking for changes syncs nothing');
+
+  assert.equal(volumes.mountState(), 'rw');
+  await disks.mount('/mnt/robonet-test', null);
+  await sleep(1_100);
+  assert.equal(volumes.mountState(), 'ro', 'the pool of a disk that is gone has failed');
 }
 
 async function main(device: string): Promise<void> {
@@ -39,7 +72,8 @@ async function main(device: string): Promise<void> {
   const ports = { disks: use(DISKS), poolCopy: use(POOL_COPY), volumes: use(volumeDisk) };
   await desktopMount(ports.disks, device);
   for (const run of Object.values(diskCases({ ...ports, device, folder, write }))) await run();
-  assert.equal(globSync('/mnt/robonet-test/robonet-earlier-*/volumes/data/pool.img').length, 1);
+  assert.equal(globSync('/mnt/robonet-test/robonet-earlier-*/volumes/data/pool').length, 1);
+  await poolOnBtrfsDisk(ports, device);
   console.log('passed');
   process.exit(0);
 }

@@ -29,7 +29,7 @@ export function diskCases({ disks, poolCopy, volumes, device, folder, write }): 
       await disks.mount(MOUNT_POINT, device);
       const [{ id, contents }] = await disks.describe([device]);
       await assert.rejects(disks.format(device, id), /busy/);
-      assert.partialDeepStrictEqual(contents, [{ type: 'ext4', label: 'robonet', mountedAt: MOUNT_POINT }]);
+      assert.partialDeepStrictEqual(contents, [{ type: 'btrfs', label: 'robonet', mountedAt: MOUNT_POINT }]);
     },
     async 'a final pass leaves the same volumes and snapshots, also when it is repeated'() {
       volumes.makeFolder(folder);

@@ -8,7 +8,8 @@ import { RecordedApp, shellOn } from './stage/recorded-app.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 import { UsbDisk } from './stage/usb-disk.ts';
 
-const COPY = '/run/robonet-volumes/pool/notes.*';
+const POOL = '/run/robonet-volumes/pool';
+const COPY = `${POOL}/notes.*`;
 
 describe.each([
   ['one node', ['a']],
@@ -34,8 +35,7 @@ describe.each([
   };
   const volume = async (name = 'notes') => JSON.parse(await sh(`robonet volume show ${name} --json`)).volumes[0];
   const expectAllOn = async ({ device }) => {
-    const image = '"$(losetup -nO BACK-FILE $(findmnt -nvo SOURCE /run/robonet-volumes/pool))"';
-    for (const path of [image, '/var/lib/containers/storage', '/mnt/robonet-*/robonet/*/objects/*/chunks'])
+    for (const path of [POOL, '/var/lib/containers/storage', '/mnt/robonet-*/robonet/*/objects/*/chunks'])
       await until(`${path} on ${device}`, async () => (await sh(`findmnt -nvo SOURCE -T ${path}`, node)) === device);
     const since = Date.now();
     await until('the copies are up to date', async () => {
@@ -90,6 +90,15 @@ describe.each([
     expect(await sh(`${data} && rm dump /root/dump.tar && robonet volume prune notes --yes`)).toMatch(
       /about 3[\d.]+ MiB/,
     );
+  });
+
+  test.runIf(isAlone)('a disk that reconnects under another name is used again without a reboot', async () => {
+    await sh(`echo kept >$(echo ${COPY}/live-*/data)/before; sync -f ${POOL}`);
+    disks.push(await disks.at(-1).reconnect());
+    await expectAllOn(disks.at(-1));
+    expect(await sh(`cat ${COPY}/live-*/data/before`)).toBe('kept');
+    expect(await app.lost()).toEqual([]);
+    expect(await sh('robonet store get photo -')).toBe('photo');
   });
 
   test('the move to a larger disk survives a power cut', async () => {

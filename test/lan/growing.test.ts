@@ -126,7 +126,7 @@ test('a reinstalled node offers the volumes on its old disk, also from a convert
   await sh(
     'before=$(stat -c %i /srv/pool.img); sh -euc "$(cat)" sh /srv/pool.img /run/convert/pool; test $(stat -c %i /srv/pool.img) != $before',
     holder,
-    CONVERT.replace('-gt "$sector_bytes"', '-gt 0'),
+    CONVERT.replace(/-gt "\$\{sector_bytes:\?\}"/, '-gt 0'),
   );
   await sh(`mv /srv/pool.img ${old}`, holder);
   await statusSays(`robonet volume recover --on ${holder}`);

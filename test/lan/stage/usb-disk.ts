@@ -8,10 +8,10 @@ import type { Host } from '../lab/host/host.ts';
 /** The folder of the host that has the disks' contents. */
 export const IMAGES = '/var/usb-disks';
 
-/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, and only on a folder of that device. */
+/** The shutdown ioctl of ext4 and btrfs, with the flag NOLOGFLUSH, and only on a folder of that device. */
 const FAIL = `for (glob '/mnt/robonet-*') {
   open my $folder, '<', $_ or next;
-  next unless (stat $folder)[0] == (stat $ARGV[0])[6];
+  next unless grep { $_ eq "$ARGV[0]\\n" } qx(findmnt -nvo SOURCE --mountpoint $_);
   ioctl $folder, 0x8004587d, my $flags = pack 'L', 2 or die $!;
 }`;
 
@@ -31,8 +31,16 @@ export class UsbDisk {
 
   /** Blank, and plugged in. */
   static async make(host: Host, name: string, megabytes: number): Promise<UsbDisk> {
-    const script = `mkdir -p ${IMAGES}; cd ${IMAGES}; truncate -s ${megabytes}M ${name}; losetup --find --show ${name}`;
-    const disk = new UsbDisk(host, name, (await host.check(['sh', '-ec', script])).trim());
+    await host.check(['sh', '-ec', `mkdir -p ${IMAGES}; truncate -s ${megabytes}M ${IMAGES}/${name}`]);
+    return UsbDisk.#attach(host, name);
+  }
+
+  static async #attach(host: Host, name: string): Promise<UsbDisk> {
+    const disk = new UsbDisk(
+      host,
+      name,
+      (await host.check(['losetup', '--find', '--show', `${IMAGES}/${name}`])).trim(),
+    );
     await host.check(['losetup', '--detach', disk.device]);
     await disk.plugIn();
     return disk;
@@ -54,6 +62,12 @@ export class UsbDisk {
     rmSync(this.#host.path(this.#rule));
     await this.losePower();
     await this.#host.check(['rm', `/dev/disk/by-id/usb-${this.#name}`]);
+  }
+
+  /** Unplugs the disk and plugs it in again. Like a USB disk whose former name is still in use, it gets a new name. */
+  async reconnect(): Promise<UsbDisk> {
+    await this.unplug();
+    return UsbDisk.#attach(this.#host, this.#name);
   }
 
   /** Call it once the host is off for good. */

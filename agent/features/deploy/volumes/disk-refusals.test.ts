@@ -118,6 +118,29 @@ test.each([
   expect(copy.drop).toHaveBeenCalledTimes(deletions);
 });
 
+test.each([
+  ['other files have filled it', 1e8, 9e9, 0],
+  ['the other files cannot be measured', 1e8, null, 0],
+  ['volumes take over half of it', 1e8, 4e9, 1],
+  ['an app has just added much', 1e9, 9e9, 1],
+])('a full btrfs disk loses snapshots only to volumes: %s', async (_, addedBytes, otherBytes, deletions) => {
+  const full = { freeBytes: 0, totalBytes: 1e10, allocatedBytes: 0, poolFreeBytes: 0, pendingBytes: 0 };
+  const disk = stub({ mountState: () => 'rw', measure: async () => full, size: async () => otherBytes });
+  const platform = stub({
+    members,
+    clock: { mono: () => 0, wall: () => 0 },
+    machine: { use: () => disk },
+    dataDisk: { choice: { path: '/mnt/usb' } },
+  });
+  const pool = Object.assign(new Pool(platform), { folder: () => '/mnt/usb/data' });
+  await pool.measure();
+  const copy = { isLoaded: true, snapshots: ['1-1-0', '1-2-0', '1-3-0'], drop: vi.fn() };
+  const set = { copy, record: {}, disk: { runExclusive: (work) => work() }, keptOnFullDisk: () => [] };
+  const sizes = stub({ differenceIn: () => async () => addedBytes });
+  await new Reclaimer({ platform, pool }, stub({ all: () => [{ set }] }), sizes).makeRoom();
+  expect(copy.drop).toHaveBeenCalledTimes(deletions);
+});
+
 test('a full disk deletes no snapshot that was taken on request', () => {
   const record = { ...RECORD, holder: 'b', requestedSnapshots: ['1-2-0'] };
   const set = { record, self: 'a', parts: { platform: { state: { retention: { cutoff: () => 0 } } } } };

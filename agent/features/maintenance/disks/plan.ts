@@ -20,7 +20,7 @@ const TYPES_FOR_IMAGES = [0xef53, 0x58465342, 0x9123683e];
 const TYPES_WITHOUT_OWNERS = [0x4d44, 0x2011bab0, 0x5346544e, 0x7366746e, 0x65735546];
 /** The margin on the space that a move needs, for the file system's own data and for what apps write meanwhile. */
 const SPACE_FACTOR = 1.1;
-/** The share of a disk that is free after it was formatted with ext4. */
+/** The least share of a disk that is free after it was formatted. */
 const FORMATTED_SHARE = 0.95;
 /** The least space that a new disk needs, for an empty btrfs pool and its reserve. */
 const POOL_BYTES_MIN = 200 * 2 ** 20;

@@ -20,7 +20,10 @@ export interface FolderCopy {
 
 export interface Disks {
   describe(devices: readonly string[]): Promise<readonly Device[]>;
-  /** Erases the disk, and makes one ext4 file system on it. Throws if the disk is in use, or has another ID by now. */
+  /**
+   * Erases the disk, and makes one file system on it: btrfs for a data disk if the node supports that, and otherwise
+   * ext4. Throws if the disk is in use, or has another ID by now.
+   */
   format(device: string, id: string, label?: string): Promise<void>;
   /** Mounts the device at `path` until the next boot. A null device unmounts the path. */
   mount(path: string, device: string | null): Promise<void>;
@@ -69,7 +72,7 @@ export const DISKS: Port<Disks> = {
   },
   linux: ({ stateDirectory }) => ({
     describe: async (words) => (words.length === 0 ? [] : parseDevices(await runAsRoot({ script: LIST, words }))),
-    format: (device, id, label = DATA_LABEL) => run(FORMAT, device, id, label),
+    format: (device, id, label = DATA_LABEL) => run(FORMAT, device, id, label, label === DATA_LABEL ? 'btrfs' : 'ext4'),
     mount: (path, device) => {
       const dropIn = dropInFor(path);
       return run(MOUNT, path, device ?? '', dropIn.path, dropIn.text);

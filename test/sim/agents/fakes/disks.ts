@@ -63,7 +63,7 @@ export class FakeDisks {
           if (this.#describe(device).contents[0]?.mountedAt != null) throw new Error('Device or resource busy');
           this.#formats += 1;
           const uuid = `${String(this.#formats).padStart(8, '0')}-0000-4000-8000-000000000000`;
-          this.contents.set(device, { type: 'ext4', uuid, label });
+          this.contents.set(device, { type: label === 'robonet' ? 'btrfs' : 'ext4', uuid, label });
         }),
       mount: (path, device) =>
         call('mount', 100, () => {

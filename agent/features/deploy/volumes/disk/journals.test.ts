@@ -55,8 +55,8 @@ function nodeWith(files) {
   };
   const stamp = () => fs.readlinkSync(`${root}/snapshot/${STORE}/stamp`);
   // The script's functions, with a stand-in for what needs btrfs.
-  const watch = CHANGE_WATCH.replace(/^ +ioctl\(\$folder, \$BTRFS_IOC_GET.*$/m, '').replace(/^\$\| = 1;[^]*/m, '');
-  const isOutdated = () => perl(`${watch} print describe($pool)`, `${root}/live`, '0').endsWith(':1');
+  const watch = CHANGE_WATCH.replace(/^ +ioctl\(\$handle, \$BTRFS_IOC_GET.*$/m, '').replace(/^\$\| = 1;[^]*/m, '');
+  const isOutdated = () => perl(`${watch} print describe($pool)`, `${root}/live`, root, '0').endsWith(':1');
   const withdraw = (volume) => perl(WITHDRAW_JOURNALS, `${root}/live`, volume);
   return { root, write, snapshot, stored, stamp, withdraw, isOutdated, pause, resume };
 }

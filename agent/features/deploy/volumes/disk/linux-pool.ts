@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isDiskFull } from '#core/node/full-disk.ts';
+import { trySystemCall } from '#core/node/try-system-call.ts';
 import { SECOND } from '#core/time/time.ts';
 import { missingSupport } from '../public/support.ts';
 import { type DiskSpace, EARLIER_POOL, POOL, type PoolCalls } from './calls.ts';
@@ -11,12 +12,14 @@ import { linesOf, outputOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
 
 const IMAGE = 'pool.img';
+/** The pool on a btrfs disk. */
+const SUBVOLUME = 'pool';
 const SECTOR_BYTES = 4_096;
 /**
  * Matches the pool's line in mountinfo. It captures the state of the file system, not of the mount, which the agent's
  * sandbox may show as read-only.
  */
-const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
+const MOUNT_LINE = new RegExp(`^(?:\\S+ ){3}(?<root>\\S+) ${POOL} .* - btrfs \\S+ (?<state>ro|rw)`, 'm');
 /**
  * How long the pool's mount state is cached. The mount table is long on a node with many containers, and every volume
  * needs the state in every round.
@@ -25,15 +28,25 @@ const MOUNT_STATE_VALID_MS = SECOND;
 
 type MountState = ReturnType<PoolCalls['mountState']>;
 
+const deviceOf = (path: string): number | undefined => trySystemCall(() => statSync(path).dev);
+
 export function linuxPool(helpers: PoolHelpers): PoolCalls {
   /** The pool's folder under /sys/fs/btrfs, or empty. */
   let sysfs = '';
   let known: { readonly state: MountState; readonly at: number } | undefined;
 
+  const readMountState = (): MountState => {
+    const { root, state } = MOUNT_LINE.exec(readFileSync('/proc/self/mountinfo', 'utf8'))?.groups ?? {};
+    // Linux shuts down the btrfs of an unplugged disk, and still lists it as writable.
+    const isOnFormerDisk =
+      root?.endsWith(`/${SUBVOLUME}`) === true &&
+      helpers.folder !== '' &&
+      deviceOf(POOL) !== deviceOf(join(helpers.folder, SUBVOLUME));
+    return isOnFormerDisk ? 'ro' : (state as MountState);
+  };
   const mountState = (): MountState => {
     const at = systemClock.mono();
-    if (known === undefined || at - known.at >= MOUNT_STATE_VALID_MS)
-      known = { at, state: MOUNT_LINE.exec(readFileSync('/proc/self/mountinfo', 'utf8'))?.[1] as MountState };
+    if (known === undefined || at - known.at >= MOUNT_STATE_VALID_MS) known = { at, state: readMountState() };
     return known.state;
   };
   const attribute = (...path: readonly string[]): string =>
@@ -47,7 +60,7 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
     missingSupport,
     hasFolder: existsSync,
     makeFolder: (folder) => void mkdirSync(folder, { recursive: true, mode: 0o700 }),
-    hasPool: (folder) => [IMAGE, 'pool'].some((name) => existsSync(join(folder, name))),
+    hasPool: (folder) => [IMAGE, SUBVOLUME].some((name) => existsSync(join(folder, name))),
     isFull: (folder) => existsSync(folder) && isDiskFull(folder),
     mountState,
     hasLargeSectors: (folder) => Number(attribute('sectorsize')) > SECTOR_BYTES && existsSync(join(folder, IMAGE)),
@@ -69,6 +82,7 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
       if (existsSync(join(folder, IMAGE))) await run(scripts.CONVERT, join(folder, IMAGE), POOL);
     },
     mount: async (folder, bytes, growthBytes) => {
+      helpers.folder = folder;
       await helpers.stopIdle();
       sysfs = await outputOf(scripts.MOUNT, POOL, folder, String(bytes), String(growthBytes));
       known = undefined;

@@ -76,6 +76,8 @@ interface Reading extends Pick<Watcher, 'saved'> {
 }
 
 export class PoolHelpers {
+  /** The folder from which the pool was last mounted. */
+  folder = '';
   #idleReceivers: Helper[] = [];
   readonly #startTimes = new Map<Promise<unknown>, number>();
   #watcher: Watcher | undefined;
@@ -137,7 +139,8 @@ export class PoolHelpers {
   async #readAll(paths: readonly string[]): Promise<readonly (Reading | undefined)[]> {
     if (this.#watcher?.helper.isRunning !== true) {
       if (!existsSync(PERL)) return [];
-      const unit = await startRootUnit([PERL, '-e', CHANGE_WATCH, ...JOURNAL_ARGUMENTS, POOL, String(FANOTIFY_INIT)]);
+      const words = [...JOURNAL_ARGUMENTS, POOL, this.folder, String(FANOTIFY_INIT)];
+      const unit = await startRootUnit([PERL, '-e', CHANGE_WATCH, ...words]);
       this.#watcher = { helper: new Helper(unit), saved: new Map() };
     }
     const { helper, saved } = this.#watcher;

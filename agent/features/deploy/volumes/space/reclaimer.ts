@@ -96,7 +96,8 @@ export class Reclaimer {
    * Chooses which snapshots to delete. The service that has added the most in the last day comes first. Other services
    * lose snapshots only once the reserve is in use.
    */
-  async #choose({ freeBytes, reserveBytes }: Space): Promise<{ set: LocalSet; range: SnapshotRange } | undefined> {
+  async #choose(space: Space): Promise<{ set: LocalSet; range: SnapshotRange } | undefined> {
+    const { freeBytes, reserveBytes } = space;
     const now = this.#parts.platform.clock.wall();
     const since = now - DAY;
     const candidates: { set: LocalSet; addedBytes: number }[] = [];
@@ -108,6 +109,8 @@ export class Reclaimer {
     const cause = this.#cause;
     if (cause !== undefined && cause.at >= since && candidates.some(({ set }) => set === cause.set))
       candidates.push(cause);
+    const hasAddedShortfall = candidates.some(({ addedBytes }) => addedBytes >= 2 * reserveBytes);
+    if (space.isSubvolume && !hasAddedShortfall && !(await this.#parts.pool.takesHalfOfDisk(space))) return undefined;
     const bytesMin = Math.min(LIMITS.freedBytesMin, reserveBytes / 4);
     const choices = [];
     for (const [rank, { set, addedBytes }] of candidates.sort((a, b) => b.addedBytes - a.addedBytes).entries()) {

@@ -23,8 +23,10 @@ export interface Space {
   readonly totalBytes: number;
   /** The space that the pool's image file leaves free on its disk. */
   readonly reserveBytes: number;
-  /** Less than twice the reserve is free, and volumes are the cause. */
+  /** Less than twice the reserve is free, and volumes are the cause, or may be if `isSubvolume`. */
   readonly isCrowded: boolean;
+  /** The pool is a subvolume of a btrfs disk, so its size is not known. */
+  readonly isSubvolume: boolean;
   /**
    * The disk space that a mounted image file takes beyond its contents. Only the differences between two values are
    * exact.
@@ -224,8 +226,19 @@ export class Pool {
     const isCrowded = freeBytes < 2 * reserveBytes && (inPool <= onDisk || allocatedBytes > totalBytes / 2);
     const slackBytes =
       imageBytes === undefined || inPool === Infinity ? undefined : allocatedBytes + inPool - imageBytes;
-    this.space = { freeBytes, totalBytes, reserveBytes, isCrowded, slackBytes };
+    const isSubvolume = imageBytes === undefined && inPool !== Infinity;
+    this.space = { freeBytes, totalBytes, reserveBytes, isCrowded, isSubvolume, slackBytes };
     return this.space;
+  }
+
+  /**
+   * Whether a pool that is a subvolume takes over half of its disk. Reads all other files on the disk, and returns
+   * false if that takes too long.
+   */
+  async takesHalfOfDisk({ freeBytes, totalBytes }: Space): Promise<boolean> {
+    // The measurement enters no subvolume.
+    const otherBytes = await this.disk.size(this.#platform.dataDisk.choice?.path ?? '/');
+    return otherBytes !== null && totalBytes - freeBytes - otherBytes > totalBytes / 2;
   }
 
   async #mountAndGrow(folder: string): Promise<void> {

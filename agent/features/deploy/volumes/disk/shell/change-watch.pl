@@ -4,7 +4,7 @@
 # A request is a line of paths. The response has `TRANSACTION:WRITES:JOURNALS` for each, or `?`. JOURNALS counts the
 # mounted files whose journals have changed since they were copied into the subvolume.
 
-my ($pool, $fanotify_init) = @ARGV;
+my ($pool, $folder, $fanotify_init) = @ARGV;
 my $fanotify_mark = $fanotify_init + 1;
 
 # From linux/fanotify.h and linux/btrfs.h.
@@ -16,11 +16,15 @@ my ($SUBVOLUME_OFFSET, $TRANSACTION_OFFSET) = (52, 344);
 
 my %writes;
 
-# Fails before Linux 5.1, and for a pool that is a subvolume of a btrfs disk.
+sub identify { return join(':', (stat $_[0])[0, 1]); }
+
+# fanotify watches a whole file system only through its top subvolume. On a btrfs disk, the pool's folder is in that.
+# Fails before Linux 5.1, and if the owner has mounted another subvolume as the disk.
 sub watch_pool {
+  my $top = identify("$folder/pool") eq identify($pool) ? $folder : $pool;
   my $descriptor = syscall($fanotify_init + 0, $FAN_NONBLOCK | $FAN_REPORT_FID, 0);
   return if $descriptor < 0;
-  return if syscall($fanotify_mark, $descriptor, $FAN_MARK_ADD | $FAN_MARK_FILESYSTEM, $FAN_MODIFY, $AT_FDCWD, $pool) < 0;
+  return if syscall($fanotify_mark, $descriptor, $FAN_MARK_ADD | $FAN_MARK_FILESYSTEM, $FAN_MODIFY, $AT_FDCWD, $top) < 0;
   open(my $events, '<&=', $descriptor) or return;
   return $events;
 }
@@ -43,15 +47,15 @@ sub count_writes {
 }
 
 sub sync_pool {
-  open(my $folder, '<', $pool) or die "$pool: $!\n";
-  ioctl($folder, $BTRFS_IOC_SYNC, 0) or die "$pool: $!\n";
+  open(my $handle, '<', $pool) or die "$pool: $!\n";
+  ioctl($handle, $BTRFS_IOC_SYNC, 0) or die "$pool: $!\n";
 }
 
 sub describe {
   my ($path) = @_;
   my $info = "\0" x 504;
-  open(my $folder, '<', $path) or return '?';
-  ioctl($folder, $BTRFS_IOC_GET_SUBVOL_INFO, $info) or return '?';
+  open(my $handle, '<', $path) or return '?';
+  ioctl($handle, $BTRFS_IOC_GET_SUBVOL_INFO, $info) or return '?';
   my ($subvolume, $transaction) = unpack("Q \@$TRANSACTION_OFFSET Q", $info);
   my $journals = grep { has_outdated_copies($_) } registrations_in($path);
   return join(':', $transaction, $writes{$subvolume} // 0, $journals);

@@ -27,7 +27,7 @@ free_bytes=$(($(stat -f -c '%a * %S' "$image")))
 used_bytes=$(($(stat -c '%b * %B' "$image")))
 [ "$free_bytes" -gt $((used_bytes * 11 / 10 + 256 * 1024 * 1024)) ] || fail 'the disk has no room for a second copy'
 truncate -r "$image" "$image.new"
-format_image "$image.new"
+make_btrfs "$image.new"
 make_mount_point "$old"
 make_mount_point "$new"
 mount -t btrfs -o loop,noatime,nodev "$image" "$old"

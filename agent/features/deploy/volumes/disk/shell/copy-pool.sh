@@ -156,6 +156,9 @@ copy_service() {
   report_snapshots
 }
 
+# A scrub reads the whole file system, and the owner's own may hold terabytes of other files.
+is_own_file_system() { [ -e "$1/pool.img" ] || [ "$(btrfs filesystem label "$new")" = robonet ]; }
+
 exec 3>&1 >/dev/null
 is_complete=true
 require_mounted "$old"
@@ -172,7 +175,7 @@ for copy in *; do
 done
 btrfs filesystem sync "$new"
 # The first pass has nearly all data. Reading it back finds a disk that loses what it is given.
-if [ "$is_final" = false ] && [ $is_complete = true ] && [ ! -e "$new/.move/.verified" ] && [ -e "$2/pool.img" ]; then
+if [ "$is_final" = false ] && [ $is_complete = true ] && [ ! -e "$new/.move/.verified" ] && is_own_file_system "$2"; then
   btrfs scrub start -B "$new" || fail 'the new disk does not return what was written to it'
   mkdir -p "$new/.move"
   : >"$new/.move/.verified"

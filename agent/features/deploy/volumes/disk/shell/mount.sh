@@ -12,7 +12,7 @@ create_image() {
     fail "the disk of $folder has no sparse files; format it as ext4"
   fi
   truncate -s "$size" "$image.new"
-  format_image "$image.new"
+  make_btrfs "$image.new"
   sync "$image.new"
   mv "$image.new" "$image"
   sync "$folder"
@@ -22,7 +22,7 @@ if ! mountpoint -q "$pool"; then
   make_mount_point "$pool"
   if [ ! -e "$image" ] && [ "$(stat -f -c %T "$folder")" = btrfs ]; then
     [ -e "$folder/pool" ] || btrfs subvolume create "$folder/pool" >/dev/null
-    mount -o bind,noatime,nodev "$folder/pool" "$pool"
+    mount -o bind,noatime,nodev,suid "$folder/pool" "$pool"
   else
     [ -e "$image" ] || create_image
     mount -t btrfs -o loop,noatime,nodev,discard=async "$image" "$pool"

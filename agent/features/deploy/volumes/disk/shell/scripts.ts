@@ -1,4 +1,5 @@
 import { shellScript } from '#core/node/shell-script.ts';
+import { BTRFS_FUNCTIONS } from '#core/node/shell/scripts.ts';
 
 const script = (...files: readonly string[]): string => shellScript(import.meta.url, 'functions.sh', ...files);
 
@@ -20,16 +21,12 @@ export const FLATTEN = script('copy-functions.sh', 'flatten.sh');
 export const TRIM = script('copy-functions.sh', 'trim.sh');
 export const REMOVE_COPY = script('copy-functions.sh', 'remove-copy.sh');
 
-export const MOUNT = script('image-functions.sh', 'mount.sh');
-export const COPY_POOL = script(
-  'image-functions.sh',
-  'copy-functions.sh',
-  'unreadable-functions.sh',
-  'mount.sh',
-  'copy-pool.sh',
-);
+export const MOUNT = BTRFS_FUNCTIONS + script('image-functions.sh', 'mount.sh');
+export const COPY_POOL =
+  BTRFS_FUNCTIONS +
+  script('image-functions.sh', 'copy-functions.sh', 'unreadable-functions.sh', 'mount.sh', 'copy-pool.sh');
 export const END_COPY_POOL = script('copy-functions.sh', 'end-copy-pool.sh');
-export const CONVERT = script('image-functions.sh', 'convert.sh');
+export const CONVERT = BTRFS_FUNCTIONS + script('image-functions.sh', 'convert.sh');
 export const MOUNT_EARLIER = script('image-functions.sh', 'mount-earlier.sh');
 
 export const CREATE_LIVE = script('create-live.sh');
