@@ -15,5 +15,9 @@ else if (role === 'backup-worker')
   void import('#agent/features/maintenance/backups/worker/main.ts').then(({ runWorkerProcess }) =>
     runWorkerProcess(async () => (await import('./features.ts')).features),
   );
+else if (role === 'sqlite-recovery')
+  void import('#agent/features/deploy/volumes/public/sqlite-recovery.ts').then(({ recoverAsNobody }) =>
+    recoverAsNobody(),
+  );
 else if (binding === undefined) void loadProgram(processArguments()).then(runProcess);
 else void import('#agent/platform/workloads/ports.ts').then(({ passPort }) => passPort(binding));

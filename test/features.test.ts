@@ -118,9 +118,9 @@ test('features open databases and saved JSON through platform.state', () => {
   const ownWay =
     /new DatabaseSync\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
   // The update files are shared with the start script and with other releases. A torn behaviour record only starts anew.
-  // `app export` opens a copy of an app's database, which is no state of the agent.
+  // A recovery opens a copy of an app's database, which is no state of the agent.
   const allowed =
-    /-command\.ts$|apps\/export-files-beside\.ts$|^agent\/features\/(maintenance\/update\/|work\/plugins\/runtime\/activity\.ts)/;
+    /-command\.ts$|volumes\/public\/sqlite-recovery\.ts$|^agent\/features\/(maintenance\/update\/|work\/plugins\/runtime\/activity\.ts)/;
   expect(
     [...sources, ...libraries].filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path),
   ).toEqual([]);

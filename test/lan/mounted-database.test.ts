@@ -114,10 +114,6 @@ test('an app that moves in from Docker brings its commits', async () => {
 
   await query('robonet app exec diary --', 'quiet.db', 'insert into t values (8)');
   await sh('a', 'cd /root/diary; robonet app down diary --yes');
-  await sh(
-    'a',
-    `cd /root/diary; docker run --rm --network none -v .:/own localhost/tiny:1 ${SQLITE} /own/quiet.db .tables`,
-  );
   await sh('a', 'cd /root/diary; docker compose start');
   expect(await until('Docker runs it', () => query(inDocker, 'quiet.db', 'select group_concat(id) from t'))).toBe(
     '7,8',

@@ -1,9 +1,14 @@
 /** The guards of the script that takes over a project's folder, with real mounts. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, test } from 'vitest';
 import { LIVE_FOLDERS_SCRIPT } from '#agent/features/deploy/volumes/folders/shell/scripts.ts';
+import { killedDatabase } from '#test/kit/killed-database.ts';
 import { useLan } from '../stage/lan.ts';
+import { robonetProgram } from '../stage/programs.ts';
 
-const lan = useLan(() => [{ name: 'a', kind: 'booted' }]);
+const lan = useLan(() => [{ name: 'a', kind: 'booted', programs: { robonet: robonetProgram() } }]);
 
 /** A project of the user 1000 with the folder `data`, and a volume in `$volume`. */
 const SET_UP = `exec 2>&1
@@ -11,7 +16,7 @@ top=$(mktemp -d /srv/case.XXXXXX); chmod 755 $top; volume=$top/live-1/dir.data
 mkdir -p $top/project/data $volume; cd $top/project
 echo original >data/both; echo app >$volume/both; echo proof >.robonet-claim; chown -R 1000 .
 folder() { action=$1; shift; sh -euc "$SCRIPT" sh $action $top/records id.dir.data "$@"; }
-sh -euc "$SCRIPT" sh install_unit $top/records "$SCRIPT"
+sh -euc "$SCRIPT" sh install_unit $top/records "$SCRIPT" "$(command -v robonet)"
 claim() { folder claim $top/project/data proof "$(date +%s.%N)" && sleep 0.05; }
 adopt() { folder set_aside; folder adopted "$(folder add_new_files $volume)"; folder show $volume; }
 claim_file() { echo old >app.db; echo old >$volume/db; folder claim $top/project/app.db proof 0 db; folder note_copy $volume; }
@@ -127,7 +132,7 @@ test.each([
     /^edit$/,
   ],
   [
-    'returns the WAL of a database, and moves an earlier journal aside with its file',
+    'returns a WAL that SQLite cannot apply, and moves an earlier journal aside with its file',
     'claim_file; store_wal; echo stale >app.db-journal; give_file',
     /^app.db:old\napp.db-wal:rows\napp.db.before-robonet:old\napp.db.before-robonet-journal:stale$/,
   ],
@@ -156,9 +161,45 @@ test.each([
     'claim_file; echo new >$volume/db; sh -eu ../records/live-folders.sh uninstall $top/records; cat app.db',
     /^new$/,
   ],
+  [
+    'replaces no single file if SQLite cannot be run',
+    'claim_file; store_wal; echo false >../records/program; folder give_back $volume 1 || ls',
+    /could not be applied\napp.db\ndata$/,
+  ],
 ])('%s', async (_, script, expected) => {
-  const { stdout: printed } = await lan
-    .host('a')
-    .run(['env', `SCRIPT=${LIVE_FOLDERS_SCRIPT}`, 'sh', '-ec', SET_UP + script]);
-  expect(printed.trim()).toMatch(expected);
+  expect(await run(script)).toMatch(expected);
+});
+
+async function run(script, variables = []) {
+  const command = ['env', `SCRIPT=${LIVE_FOLDERS_SCRIPT}`, ...variables, 'sh', '-ec', SET_UP + script];
+  return (await lan.host('a').run(command)).stdout.trim();
+}
+
+test.each([
+  ['-wal', 'folder give_back $volume 1'],
+  ['-journal', 'folder give_back $volume 1'],
+  ['-wal', 'sh -eu ../records/live-folders.sh uninstall $top/records'],
+])('returns an SQLite database with %s applied, and leaves the volume as it is: %s', async (suffix, giveBack) => {
+  const files = killedDatabase(suffix);
+  const printed = await run(
+    `claim_file; chmod 700 .; mkdir -p $store
+     echo $DATABASE | base64 -d >$volume/db; echo $JOURNAL | base64 -d >$store/stored.db${suffix}
+     chown 1234:1235 $volume/db; chmod 440 $volume/db
+     ln -s "$(stat -c %s $volume/db) $(md5sum <$volume/db | cut -c 1-32)" $store/stamp
+     sums() { md5sum $volume/db $store/stored.*; }; sums >../sums
+     ${giveBack}; sums | cmp - ../sums; echo app.db* $(stat -c '%u:%g %a' app.db); base64 -w 0 app.db`,
+    [`DATABASE=${files[''].toString('base64')}`, `JOURNAL=${files[suffix].toString('base64')}`],
+  );
+  const [listing, contents] = printed.split('\n');
+  expect(listing).toBe('app.db app.db.before-robonet 1234:1235 440');
+  using folder = mkdtempDisposableSync(`${tmpdir()}/returned-`);
+  writeFileSync(`${folder.path}/app.db`, contents, 'base64');
+  using database = new DatabaseSync(`${folder.path}/app.db`);
+  expect(database.prepare('SELECT DISTINCT text FROM t').all()).toEqual([{ text: 'committed' }]);
+});
+
+test("SQLite runs without root's rights", async () => {
+  const script = `mkdir private; cd private; printf 'SQLite format 3' >database; chmod 600 database
+    ROBONET_PROGRAM=sqlite-recovery robonet`;
+  expect(await run(script)).toMatch(/^EACCES/);
 });

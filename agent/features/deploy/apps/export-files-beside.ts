@@ -5,9 +5,9 @@
 import { createReadStream, mkdtempSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
 import type { Header } from 'tar-stream';
 import type { ArchiveEntry } from '#agent/features/deploy/images/public/tar-archive.ts';
+import { applyJournals } from '#agent/features/deploy/volumes/public/sqlite-recovery.ts';
 import { entriesOf } from '#core/node/local-archive.ts';
 import type { ExportedContainer } from './docker-export.ts';
 import { INDEX_SUFFIX, JOURNAL_SUFFIXES, stampOf, storeOf } from './stored-files.ts';
@@ -69,7 +69,7 @@ export async function recoverDatabases(
       journals.length > 0 &&
       (await extract(archive, targets)) &&
       (await stampOf(path)) === headers.get(`${store}/stamp`)?.linkname &&
-      applyJournals(path);
+      (await applyJournals(path));
     if (isRecovered) {
       const header = { ...headers.get(subpath), name: subpath, size: statSync(path).size, pax: null };
       databases.push({ header, content: createReadStream(path) });
@@ -96,19 +96,4 @@ async function extract(archive: string, targets: ReadonlyMap<string, string>): P
     if (left.size === 0) return true;
   }
   return false;
-}
-
-/**
- * Lets SQLite write the WAL beside `path` into the database, or roll an unfinished transaction back. Returns false if
- * SQLite cannot open the file, as when it is encrypted.
- */
-function applyJournals(path: string): boolean {
-  try {
-    using database = new DatabaseSync(path);
-    database.exec('SELECT count(*) FROM sqlite_schema; PRAGMA wal_checkpoint(TRUNCATE)');
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR') return false;
-    throw error;
-  }
 }

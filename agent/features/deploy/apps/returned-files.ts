@@ -7,7 +7,7 @@ export function describeReturnedFiles(folders: readonly LiveFolder[]): string[] 
     const texts = original === undefined ? [] : [`${path} is now the app's file, and your earlier one is ${original}.`];
     if (journal !== undefined)
       texts.push(
-        `The latest changes are in ${journal}, which a container that mounts only ${path} does not see. Before Docker uses the database, query it once with its own program, such as sqlite3, which applies them.`,
+        `The latest changes are in ${journal}, which a container that mounts only ${path} does not see. SQLite could not apply them, as for an encrypted database or another format. Before Docker uses the database, query it once with its own program.`,
       );
     return texts;
   });

@@ -1,6 +1,7 @@
 /** The interface to the project folders on this node that show a volume. Its implementation acts as root. */
 import { existsSync } from 'node:fs';
 import { LIVE_FOLDERS_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { selfCommand } from '#agent/platform/host/self-command.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
@@ -19,7 +20,7 @@ export interface FolderRecord {
   readonly path: string;
   /** If `path` is a single file, its name in the volume. Otherwise ''. */
   readonly file: string;
-  /** The suffix of the journal that was returned beside a single file, such as `-wal`, or ''. */
+  /** The suffix of a journal that could not be applied and was returned beside a single file, such as `-wal`, or ''. */
   readonly journal: string;
   /** The name, beside `path`, of the folder's earlier contents. Empty if it had none. */
   readonly original: string;
@@ -71,7 +72,7 @@ function linuxMounts(records: string): FolderMounts {
   const run = async (action: string, ...words: readonly string[]): Promise<void> => {
     await outputOf(action, words);
   };
-  const install = (): Promise<void> => run('install_unit', LIVE_FOLDERS_SCRIPT.trimEnd());
+  const install = (): Promise<void> => run('install_unit', LIVE_FOLDERS_SCRIPT.trimEnd(), ...selfCommand());
   let isInstalled = false;
   return {
     isSupported: hasSystemd,

@@ -9,6 +9,7 @@ PROOF=.robonet-claim
 UNIT=robonet-folders.service
 # The suffixes of the journals that a database has beside its file.
 JOURNALS='-wal -journal .wal'
+NOBODY=65534
 # `app up` sends no edit of a larger file.
 EDITED_BYTES_MAX=12582912
 
@@ -358,6 +359,47 @@ select_staged_file() {
   done
 }
 
+# Runs SQLite on `recovery/database`, and prints `applied` or `unreadable`. The program first becomes the user nobody,
+# who cannot enter the folders above. So its folder is mounted elsewhere, in namespaces that end with the program.
+# shellcheck disable=SC2016 # a script for sh
+run_sqlite() {
+  ROBONET_PROGRAM=sqlite-recovery xargs -d '\n' -a "$records/program" \
+    setpriv --no-new-privs unshare --mount --net --pid --fork --kill-child \
+    sh -euc 'mount --no-canonicalize --bind recovery /dev/shm; cd /dev/shm; exec "$@"' sh
+}
+
+# apply_journals VOLUME: makes a staged SQLite database complete, because Docker mounts the file without its journal.
+# SQLite gets hard links, so root uses no name that SQLite could replace.
+apply_journals() {
+  has_any new -wal -journal || return 0
+  owner=$(stat -c %u:%g new) mode=$(stat -c %a new)
+  mkdir recovery
+  for suffix in '' -wal -journal; do
+    if [ -e "new$suffix" ]; then ln "new$suffix" "recovery/database$suffix"; fi
+  done
+  chmod -R u+rw recovery
+  chown -R "$NOBODY:$NOBODY" recovery
+  case $(run_sqlite) in
+    applied)
+      chown "$owner" new
+      chmod "$mode" new
+      rm -f new-wal new-journal
+      sync new
+      put journal ''
+      ;;
+    unreadable)
+      # SQLite may have changed the staged files.
+      require_parent
+      stage "$1"
+      select_staged_file
+      ;;
+    *)
+      find . -xdev -mindepth 1 -delete
+      fail "the journal of $path could not be applied"
+      ;;
+  esac
+}
+
 # Whether the owner's file has all that the staged one has: it is the same, or the app has not changed its copy.
 is_current() {
   [ -f "../$name" ] || return 1
@@ -380,6 +422,7 @@ give_back_file() {
   aside=$(free_name)
   stage "$1"
   select_staged_file
+  apply_journals "$1"
   if ! is_current; then
     if [ -e "../$name" ]; then put original "${aside#./}"; fi
     for suffix in '' -shm $JOURNALS; do
@@ -430,12 +473,14 @@ for_each() {
   return "$status"
 }
 
-# install_unit SCRIPT
+# install_unit SCRIPT PROGRAM...: PROGRAM is the command that starts roboNet.
 install_unit() {
   mkdir -p "$records"
   chmod 700 "$records"
   record=$records
   put live-folders.sh "$1"
+  shift
+  put program "$(printf '%s\n' "$@")"
   [ ! -e "/etc/systemd/system/sysinit.target.wants/$UNIT" ] || return 0
   cat >"/etc/systemd/system/$UNIT" <<END
 [Unit]
