@@ -7,7 +7,7 @@ import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
 import type { MulticastNames } from './multicast-names.ts';
 import { domainSettings, httpsView, keyBundle, keyKind, localSettings } from './https-records.ts';
-import type { OccupiedPort, Publication } from './public/publication.ts';
+import type { OccupiedPort, Port, Publication } from './public/publication.ts';
 import { publishedName, publishSpec } from './public/publish-spec.ts';
 
 const port = z.int().min(1).max(65_535);
@@ -215,6 +215,8 @@ export interface Ingress {
   setFormerMeshes(ids: readonly string[]): void;
   /** Whether a node is a proxy. A node whose agent stops remains a proxy only if the agent leaves an interim proxy. */
   isProxy(node: string): boolean;
+  /** Whether this node's proxy, or its interim proxy, has a port at one of the node's addresses. */
+  listensOn(port: Port, address: string): boolean;
   linksOf(publication: Publication): string[];
   /** Where a container of this node reaches each published host. An undefined address is this node. */
   hosts(): readonly { readonly host: string; readonly service: string | null; readonly address: string | undefined }[];

@@ -231,6 +231,12 @@ export class Gateway {
     return usable.map(({ node }) => this.networks.hostOf(node)).find(Boolean);
   }
 
+  /** See `Ingress.listensOn`. */
+  listensOn(port: Port, address: string): boolean {
+    const listeners = this.#isDeferring ? this.#wanted : this.listeners.working();
+    return listeners.some((each) => isSamePort(each, port) && (each.host ?? address) === address);
+  }
+
   /** Why the proxy does not have a port that it wants. */
   #portObstacle(port: Port): string | undefined {
     const occupant = this.#occupant(port);

@@ -58,6 +58,11 @@ export class Listeners {
     return this.#on(port, protocol).some(({ failure }) => failure === undefined);
   }
 
+  /** Returns the listeners that are open, or are being opened for the first time. */
+  working(): readonly Listener[] {
+    return [...this.#entries.values()].flatMap(({ listener, failure }) => (failure === undefined ? listener : []));
+  }
+
   isOpening(port: number, protocol: Binding['protocol']): boolean {
     return this.#on(port, protocol).some(({ bound, failure }) => bound === undefined && failure === undefined);
   }

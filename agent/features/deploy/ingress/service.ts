@@ -86,6 +86,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       pageHosts: () => directory.reserved,
       pageNodes: () => directory.pageNodes(),
       isProxy: (node) => directory.recordOf(node) !== undefined,
+      listensOn: (port, address) => gateway.listensOn(port, address),
       linksOf: (publication) => gateway.certificates.linksOf(publication),
       hosts: () =>
         directory.publications().flatMap((each) => {

@@ -422,7 +422,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* mayWrite ? local.whileKeepingData(command.name, output) : output;
       },
       async *'services.connect'(request, context) {
-        yield* serveTunnel(await connectForRelay(parts, context.from, request), context);
+        yield* serveTunnel(await connectForRelay({ ...parts, local }, context.from, request), context);
       },
       async *'services.drill-here'(request, { upload, signal, principal }) {
         await parts.encryption.borrow(request.name, principal);

@@ -12,6 +12,7 @@ import {
   isSamePort,
   isWebPort,
   linksOf,
+  type Port,
   type Publication,
   publicationOf,
 } from '#agent/features/deploy/ingress/public/publication.ts';
@@ -196,6 +197,13 @@ export class Publisher {
   /** Returns the LAN addresses that a node's proxy has announced. */
   addressesOf(node: string): readonly string[] {
     return this.#ingress?.addressesOf(node) ?? [];
+  }
+
+  /** Whether this node's proxy listens on a port at one of the node's addresses. */
+  async hasProxyOn(port: Port, address: string): Promise<boolean> {
+    // An interim proxy may serve before the ingress feature has started.
+    if (this.#ingress === undefined && this.publications().length > 0) await this.#load();
+    return this.#ingress?.listensOn(port, address) === true;
   }
 
   /** Returns the service's current definition, or its last definition if the service is stopped. */

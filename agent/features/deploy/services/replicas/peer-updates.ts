@@ -3,6 +3,7 @@ import { isIPv4 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import type { Publication } from '#agent/features/deploy/ingress/public/publication.ts';
+import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { DockerNeighbour, ServiceNetwork } from '#agent/platform/workloads/containers.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -226,7 +227,8 @@ function nearestReplica(
 }
 
 /** Returns the members by identity, without remote devices, whose links have the address of a router. */
-function lanNodesOf({ platform: { members }, nodes, publisher }: Parts): ReadonlyMap<string, LanNode> {
+function lanNodesOf({ platform, nodes, publisher }: Parts): ReadonlyMap<string, LanNode> {
+  const { members } = platform;
   if (isRemote(members.self())) return new Map();
   const local = members.list().filter((member) => member.liveness !== 'left' && !isRemote(member));
   return new Map(
@@ -234,7 +236,7 @@ function lanNodesOf({ platform: { members }, nodes, publisher }: Parts): Readonl
       const { aid, self: isSelf } = member;
       const known = isSelf ? lansOf().map(({ address }) => address) : [hostOf(member), ...publisher.addressesOf(aid)];
       const addresses = [...new Set(known)].filter((address) => isIPv4(address)).toSorted();
-      return [aid, { aid, addresses, isSelf, isOnline: nodes.isOnline(aid) }];
+      return [aid, { aid, addresses, isSelf, isOnline: nodes.isOnline(aid), isOftenAway: isOftenAway(platform, member) }];
     }),
   );
 }

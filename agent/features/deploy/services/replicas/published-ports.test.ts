@@ -39,9 +39,23 @@ test('UDP to the address of an offline node stays in the relay, unless an online
   expect(routes(UDP, [b], [gone, b, c])).toEqual(['c', 'b', 'c']);
 });
 
-test('TCP is relayed to every replica, and not to a node where another program may have the port', () => {
-  expect(routes(TCP, [b])).toEqual(['direct', 'b', 'direct']);
-  expect(routes(TCP, [self, b, c])).toEqual(['direct', 'b', 'c']);
+test('TCP is relayed at every other node, because the app may move there while this agent is stopped', () => {
+  expect(routes(TCP, [b])).toEqual(['direct', 'b', 'c']);
+  expect(routes(TCP, [self])).toEqual(['direct', 'b', 'c']);
+  expect(routes(TCP, [b], [self, b, { ...c, isOnline: false }])).toEqual(['direct', 'b', 'c']);
+});
+
+test('TCP is not relayed at the address of a laptop that is away', () => {
+  expect(routes(TCP, [b], [self, b, { ...c, isOnline: false, isOftenAway: true }])).toEqual(['direct', 'b', 'direct']);
+});
+
+test.each([
+  ['its own TCP port', TCP, ['192.0.2.3']],
+  ['a forwarded TCP port', { ...TCP, isForwarded: true }, ['192.0.2.2', '192.0.2.3']],
+  ['a forwarded UDP port', { ...UDP, isForwarded: true }, []],
+])('the LAN may lead to another program only at the node that is asked, for %s', (_case, port, addresses) => {
+  const all = remotePortsOf([logs(port, [b], FLOATING)], [self, b, c]);
+  expect(all.filter(({ mayBeOutside }) => mayBeOutside).map(({ address }) => address)).toEqual(addresses);
 });
 
 test('a forwarded TCP port is relayed to the node that was addressed, while that is online', () => {
@@ -54,10 +68,10 @@ test("a forwarded UDP port is relayed to the replica, past every proxy and also 
   expect(routes({ ...UDP, isForwarded: true }, [b])).toEqual(['b', 'b', 'b']);
 });
 
-test('a UDP port that is bound to one address is closed there while the app is stopped', () => {
+test('a UDP port that is bound to one address is relayed only there, also while the app is stopped', () => {
   const port = { ...UDP, bound: b.addresses[0] };
   expect(routes(port, [b])).toEqual(['direct', 'b', 'direct']);
-  expect(routes(port, [])).toEqual(['direct', 'closed', 'direct']);
+  expect(routes(port, [])).toEqual(['direct', 'b', 'direct']);
 });
 
 test.each([

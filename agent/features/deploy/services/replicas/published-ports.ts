@@ -22,6 +22,8 @@ export interface RemotePorts extends RelayedPorts {
   readonly service: string;
   /** The node whose agent takes the traffic. Undefined if the ports are closed. */
   readonly node: string | undefined;
+  /** True if `address` is that of `node`, and a program outside the mesh may have the ports there. */
+  readonly mayBeOutside?: boolean;
 }
 
 /** A member on this node's LAN. */
@@ -30,6 +32,8 @@ export interface LanNode {
   readonly addresses: readonly string[];
   readonly isSelf: boolean;
   readonly isOnline: boolean;
+  /** True for a node such as a laptop, whose address another device may get while it is offline. */
+  readonly isOftenAway: boolean;
 }
 
 export interface PublishingService {
@@ -72,13 +76,6 @@ export function openPortsOf(
   return [...own, ...ofProgram, ...ofProxy];
 }
 
-/**
- * Whether a client's data for these ports crosses the LAN even to a node without a replica. TCP sends none to a closed
- * port, but UDP does.
- */
-export const isSentToAnyNode = ({ protocol, isForwarded = false, bound }: OpenPorts): boolean =>
-  bound === undefined && (protocol === 'udp' || isForwarded);
-
 /** Returns each address and port at which a container could send data for a service off this node, without duplicates. */
 export function remotePortsOf(
   services: readonly PublishingService[],
@@ -108,11 +105,19 @@ function routed(
   return addresses.map((address) => ({ first, count, protocol, unlessLocal, address, service, node: node?.aid }));
 }
 
+/** Returns the routes to a node at its own addresses. */
+const routedOrOutside = (service: string, ports: OpenPorts, addresses: readonly string[], node: LanNode): RemotePorts[] =>
+  routed(service, ports, addresses, node).map((each) => ({ ...each, mayBeOutside: true }));
+
 const atReplicas = ({ service, replicas }: PublishingService): RemotePorts[] =>
   replicas
     .filter(({ node }) => !node.isSelf)
     .flatMap(({ node, ports }) =>
-      ports.flatMap((each) => routed(service, each, each.bound === undefined ? node.addresses : [each.bound], node)),
+      ports.flatMap((each) =>
+        each.isForwarded === true && each.protocol === 'tcp'
+          ? routedOrOutside(service, each, node.addresses, node)
+          : routed(service, each, each.bound === undefined ? node.addresses : [each.bound], node),
+      ),
     );
 
 /** The address follows a move only after a while, so it may be on another node although the replica is on this one. */
@@ -123,7 +128,10 @@ function atFloatingAddress({ service, ports, floatingAddress, replicas }: Publis
     .flatMap((each) => routed(service, each, [floatingAddress], replicas[0]?.node));
 }
 
-/** The traffic goes to the node that it was sent to, because a program outside the mesh may have the port there. */
+/**
+ * The service may arrive on the node while this node's agent is stopped, and cannot change the rules. So its ports lead
+ * to the relay there too, and the node's agent says who has them.
+ */
 function atNodeWithoutReplica({ service, ports, replicas }: PublishingService, node: LanNode): RemotePorts[] {
   if (replicas.some((replica) => replica.node.aid === node.aid)) return [];
   const preferred = replicas[0]?.node;
@@ -132,10 +140,11 @@ function atNodeWithoutReplica({ service, ports, replicas }: PublishingService, n
     // A proxy forwards UDP unencrypted, even this node's.
     if (isUdp && each.isForwarded === true && preferred !== undefined)
       return routed(service, each, node.addresses, preferred);
-    if (node.isSelf || !(isUdp || node.isOnline)) return [];
-    if (isSentToAnyNode(each)) return routed(service, each, node.addresses, node);
-    const closed = node.addresses.filter((address) => isUdp && address === each.bound);
-    return routed(service, each, closed, undefined);
+    // TCP sends no data to a node that is off, so it may reach another device that has got the node's address.
+    const isLeftToOthers = !isUdp && !node.isOnline && (node.isOftenAway || each.isForwarded === true);
+    if (node.isSelf || isLeftToOthers) return [];
+    const addresses = node.addresses.filter((address) => address === (each.bound ?? address));
+    return routedOrOutside(service, each, addresses, node);
   });
 }
 

@@ -8,7 +8,9 @@ import { bind } from '#agent/platform/workloads/ports.ts';
 import { SPEC_FORMAT } from '../public/spec.ts';
 import { Relay } from './relay.ts';
 import { frameOf } from './relay-datagrams.ts';
-import { connectForRelay } from './relay-target.ts';
+import { connectForRelay, OUTSIDE_THE_MESH } from './relay-target.ts';
+
+vi.mock('#agent/features/deploy/ingress/public/lans.ts', () => ({ lansOf: () => [{ address: '127.0.0.1' }] }));
 
 const placed = (node, containers) => ({ replicas: [{ node, version: '1' }], versions: { 1: { containers } } });
 const PLACEMENTS = {
@@ -29,6 +31,8 @@ const PLACEMENTS = {
 const placementOf = (name) => PLACEMENTS[name] ?? { replicas: [], versions: {} };
 const partsOfServer = (addressOf = async () => '127.0.0.1', aid = 'b') => ({
   records: { placementOf, definitions: { local: new Map() } },
+  publisher: { hasProxyOn: async () => false },
+  local: { running: () => [] },
   nodes: { replicasOf: (name) => placementOf(name).replicas },
   platform: { members: { self: () => ({ aid }) }, workloads: { containers: { addressOf } } },
 });
@@ -55,15 +59,44 @@ describe('a port of the node', () => {
     ['is published with the other protocol', 'a', 8_000, 'udp'],
   ])('is refused if it %s', (_case, ...words) => expect(open(...words)).rejects.toThrow('does not publish'));
 
-  test.each([
-    ['a TCP port', 8_000, 'tcp'],
-    ['a UDP port that is bound to an address of the replica', 514, 'udp'],
-    ['a UDP port that the service does not publish', 53, 'udp'],
-  ])('without a replica is refused for %s', (_case, port, protocol) =>
-    expect(
-      connectForRelay(partsOfServer(undefined, 'c'), 'a', { client: 'stranger', name: 'wiki', port, protocol }),
-    ).rejects.toThrow('does not publish'),
-  );
+  describe('without a replica', () => {
+    /** Returns how `c` responds to a request for a port that wiki publishes on `b`. */
+    async function response(port, protocol, change = {}) {
+      const spec = { containers: { web: { ports: [{ host: port, container: 1, protocol }] } } };
+      const parts = { ...partsOfServer(undefined, 'c'), ...change };
+      parts.records.definitions.local.set('wiki', { value: { spec } });
+      const connection = await connectForRelay(parts, 'a', { client: 'stranger', name: 'wiki', port, protocol });
+      onTestFinished(() => void connection.destroy());
+      return once(connection, 'connect').then(
+        () => 'connected',
+        ({ message }) => message,
+      );
+    }
+
+    async function listen(protocol, host = '127.0.0.1') {
+      const socket = await bind({ protocol, host, port: 0 });
+      onTestFinished(() => void socket.close());
+      return socket.address().port;
+    }
+
+    test.each(['tcp', 'udp'])('is not connected to a program outside the mesh, for %s', async (protocol) => {
+      expect(await response(await listen(protocol), protocol)).toBe(OUTSIDE_THE_MESH);
+    });
+
+    test('does not send UDP to the LAN if no program listens there', async () => {
+      expect(await response(await listen('udp', '127.0.0.53'), 'udp')).toBe('wiki does not run on this node');
+    });
+
+    test("is connected to the node's proxy", async () => {
+      expect(await response(await listen('tcp'), 'tcp', { publisher: { hasProxyOn: async () => true } })).toBe('connected');
+    });
+
+    test('is connected to another app that has the port, or to one that is still stopping', async () => {
+      const host = await listen('tcp');
+      const assignment = { name: 'other', spec: { containers: { web: { ports: [{ host, container: 1 }] } } } };
+      expect(await response(host, 'tcp', { local: { running: () => [{ assignment }] } })).toBe('connected');
+    });
+  });
 
   test('is open only to a node that runs the client', async () => {
     (await open('a', 514, 'udp')).destroy();
@@ -187,6 +220,24 @@ describe('the relay', () => {
     const client = dial(port, relayed[0].relay);
     expect(await text(report === undefined ? client : client.end('hello')).catch(({ code }) => code)).toBe(expected);
     expect(open).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    ['says that the mesh does not have it', OUTSIDE_THE_MESH, true, 'got hello'],
+    ['says so, but the address is not its own', OUTSIDE_THE_MESH, false, 'ECONNRESET'],
+    ['refuses it for another cause', 'ECONNREFUSED', true, 'ECONNRESET'],
+  ])('uses the LAN for a published port only at the word of its node: one that %s', async (_case, refused, mayBeOutside, expected) => {
+    const { relay, dial, open, backend } = await start();
+    open.mockImplementation(async function* () {
+      yield { refused };
+    });
+    const { port } = backend.address();
+    const ports = { first: port, count: 1, protocol: 'tcp', address: '127.0.0.1', service: 'wiki', node: 'b' };
+    const { relayed } = await relay.serve('proxy', [], [{ ...ports, mayBeOutside }]);
+    const client = dial(port, relayed[0].relay);
+    client.setTimeout(2_000, () => client.end('nothing'));
+    expect(await text(expected === 'got hello' ? client.end('hello') : client).catch(({ code }) => code)).toBe(expected);
+    expect(relay.problems()).toEqual([]);
   });
 
   test('resets a connection to a closed port, which is no problem of the mesh', async () => {

@@ -2,6 +2,7 @@
  * Carries the traffic of this node's containers to other nodes' apps over encrypted streams, and to the containers that
  * Docker still runs (docs/internals/container-networks.md). This is the client's end.
  */
+import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { Port } from '#agent/features/deploy/ingress/public/publication.ts';
@@ -15,7 +16,7 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { RoutedPeer } from './peers.ts';
 import { includesPort, type RemotePorts } from './published-ports.ts';
 import { RelayListener } from './relay-listener.ts';
-import { connectTo, type RelayRequest } from './relay-target.ts';
+import { connectTo, OUTSIDE_THE_MESH, type RelayRequest } from './relay-target.ts';
 
 type RelayParts = Pick<Parts, 'platform' | 'nodes'>;
 
@@ -31,7 +32,7 @@ interface Route {
 }
 
 /** Where one port of a destination is. */
-interface Hop extends Pick<RelayRequest, 'name' | 'container'> {
+interface Hop extends Pick<RelayRequest, 'name' | 'container'>, Pick<RemotePorts, 'mayBeOutside'> {
   readonly node: string | undefined;
   /** How the port is reached without the other node's agent, if it can be. */
   readonly direct: { readonly host: string; readonly port: number } | undefined;
@@ -156,12 +157,15 @@ export class Relay {
   async #dial(client: string, destination: Destination, { port, protocol }: Port): Promise<Duplex> {
     const inDocker = 'peer' in destination ? destination.peer.shared?.dockerAddress : undefined;
     if (inDocker !== undefined) return connectTo({ host: inDocker, port }, protocol);
-    const { node, name = '', container, direct } = hopTo(destination, { port, protocol }) ?? {};
+    const { node, name = '', container, direct, mayBeOutside } = hopTo(destination, { port, protocol }) ?? {};
     // The stream would wait a minute for the node, and a client that retries would use up the limit.
     if (node === undefined || !this.#parts.nodes.isOnline(node)) throw new Error('no node that is online has the port');
     const request = { client, name, container, port, protocol };
     const needsFullRelay = protocol === 'udp' || container === undefined;
-    if (!needsFullRelay || (await this.#hasFullRelay(node, name))) return this.#openTunnel(node, request);
+    if (!needsFullRelay || (await this.#hasFullRelay(node, name))) {
+      const tunnel = this.#openTunnel(node, request);
+      if (mayBeOutside !== true || (await isInMesh(tunnel))) return tunnel;
+    }
     if (direct !== undefined) return connectTo(direct, protocol);
     throw this.#report(node, request, 'the agent on that node is too old to carry UDP');
   }
@@ -223,6 +227,17 @@ export class Relay {
 
 const keyOf = ({ client, name }: RelayRequest): string => `${client} ${name}`;
 
+/** Returns false if the other agent says that the mesh does not have the port there. Throws for any other failure. */
+async function isInMesh(tunnel: Tunnel): Promise<boolean> {
+  try {
+    await once(tunnel, 'connect');
+    return true;
+  } catch (error) {
+    if ((error as Error).message === OUTSIDE_THE_MESH) return false;
+    throw error;
+  }
+}
+
 function closeRoute(routes: Map<string, Route>, key: string): void {
   routes.get(key)?.listener.then(
     (listener) => listener.close(),
@@ -232,14 +247,14 @@ function closeRoute(routes: Map<string, Route>, key: string): void {
 }
 
 /** Where a service is: on a node, or at an address in Docker. */
-interface Place {
+interface Place extends Pick<RemotePorts, 'mayBeOutside'> {
   readonly service: string;
   readonly node: string | undefined;
   readonly dockerAddress?: string | undefined;
 }
 
 function placesOf(destination: Destination): readonly Place[] {
-  if ('published' in destination) return destination.published.map(({ service, node }) => ({ service, node }));
+  if ('published' in destination) return destination.published.map(({ service, node, mayBeOutside = false }) => ({ service, node, mayBeOutside }));
   const { service = '', node, dockerAddress } = destination.peer.shared ?? {};
   return [{ service, node, dockerAddress }];
 }
@@ -247,7 +262,9 @@ function placesOf(destination: Destination): readonly Place[] {
 function hopTo(destination: Destination, { port, protocol }: Port): Hop | undefined {
   if ('published' in destination) {
     const found = destination.published.find((ports) => includesPort(ports, { port, protocol }));
-    return found && { node: found.node, name: found.service, direct: { host: found.address, port } };
+    if (found === undefined) return undefined;
+    const { node, service: name, address: host, mayBeOutside = false } = found;
+    return { node, name, direct: { host, port }, mayBeOutside };
   }
   const { shared, address: host, ports = [] } = destination.peer;
   const range = ports.find((each) => includesPort({ ...each, first: each.container }, { port, protocol }));

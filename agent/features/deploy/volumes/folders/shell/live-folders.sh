@@ -365,7 +365,7 @@ select_staged_file() {
 run_sqlite() {
   ROBONET_PROGRAM=sqlite-recovery xargs -d '\n' -a "$records/program" \
     setpriv --no-new-privs unshare --mount --net --pid --fork --kill-child \
-    sh -euc 'mount --no-canonicalize --bind recovery /dev/shm; cd /dev/shm; exec "$@"' sh
+    sh -euc 'mount --no-canonicalize --bind recovery /dev/shm; cd /dev/shm; exec "$@"' sh </dev/null
 }
 
 # apply_journals VOLUME: makes a staged SQLite database complete, because Docker mounts the file without its journal.
