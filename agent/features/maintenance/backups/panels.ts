@@ -108,7 +108,10 @@ function outcomeOf(backup: Destination): Cell {
   const link = { panel: 'backups' };
   if (backup.schedule?.ended != null) return { text: 'no longer runs', tone: 'critical', link };
   if (backup.lastFailure !== null) return { text: 'failed', tone: 'critical', link };
-  if (backup.lastGood === null) return { text: 'not finished', tone: 'warning' };
+  if (backup.lastGood === null)
+    return backup.isRunning === true
+      ? { text: 'under way', tone: 'active' }
+      : { text: 'not finished', tone: 'warning' };
   if (backup.failedDrills !== undefined) return { text: 'failed a drill', tone: 'critical', link };
   if (gapProblems(backup).length > 0) return { text: 'incomplete', tone: 'warning', link };
   const hasProblem = problemOf(backup, systemClock.wall()) !== undefined;

@@ -142,10 +142,12 @@ async function locate(
   };
   known.sort((a, b) => rankOf(b) - rankOf(a) || copiedAt(b) - copiedAt(a) || ranAt(b) - ranAt(a));
   const path = from ?? known[0]?.path;
-  if (path === undefined)
+  if (path === undefined) {
+    scheduler.refuseDuringFirstRun(undefined);
     throw new Fault(errors.backupNotFound, 'this mesh knows no backup', {
       next: inTerminal('Add --from TARGET, and --key-file FILE if another mesh made it.'),
     });
+  }
   if (isRemoteAddress(path, true)) {
     const schedule = registry.schedules().find((each) => each.path === path);
     const { aid, name } =

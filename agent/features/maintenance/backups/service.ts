@@ -219,7 +219,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     },
     api: {
       ...restoring.api,
-      'backups.list': () => requireBackupKey(platform).then(() => registry.list()),
+      'backups.list': () => requireBackupKey(platform).then(() => scheduler.listWithRuns()),
       'backups.apps': () => requireBackupKey(platform).then(apps),
       'backups.state': ({ parts }, { principal }) => listState(platform, parts, principal),
       'backups.contents': async (request, context) =>
@@ -231,15 +231,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.files': async (input, context) => {
         const { browse } = await import('./browse/browse-service.ts');
-        return fileListing.parse(await json(browse(platform, registry, { ...input, isListing: true }, context)));
+        return fileListing.parse(await json(browse(shared, { ...input, isListing: true }, context)));
       },
       async *'backups.fetch'(input, context) {
-        yield* (await import('./browse/browse-service.ts')).browse(
-          platform,
-          registry,
-          { ...input, isListing: false },
-          context,
-        );
+        yield* (await import('./browse/browse-service.ts')).browse(shared, { ...input, isListing: false }, context);
       },
       'backups.blob': (blob, context) => readBlob(platform, blob, context),
       'backups.read': ({ node, ...file }, { principal, signal }) =>

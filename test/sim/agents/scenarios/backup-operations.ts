@@ -278,6 +278,31 @@ export const scenarios: Record<string, Scenario> = {
     assert(source.at <= startedAt, `${source.at - startedAt} ms too late`);
   },
 
+  async 'a slow first run is followed to its end, and the other commands say that it is under way'(world) {
+    await Owner.setUp(world, 2, 1);
+    const [a, b] = world.machines;
+    await sleep(10_000);
+    let hasExited = false;
+    const running = world.robonet('backup run /srv/backup --on b --every 1d --system-disk', a).finally(() => {
+      hasExited = true;
+    });
+    const { spawn } = b;
+    b.spawn = (...given) => {
+      b.spawn = spawn;
+      return Object.assign(spawn.apply(b, given), { stalledUntil: now() + 70_000 });
+    };
+    await sleep(50_000);
+    assert(!hasExited);
+    for (const command of ['list', 'ls app1', 'restore app1 --yes']) {
+      const { out, err } = await world.robonet(`backup ${command}`, a);
+      assert.match(out + err, /under way/);
+    }
+    const { code, out, err } = await running;
+    assert.equal(code, 0, out + err);
+    assert.match(out, /is complete/);
+    assert.doesNotMatch(await world.must('backup list'), /under way|never/);
+  },
+
   async 'a schedule goes on without a quorum, and a cancelled run is not repeated'(world) {
     await backedUp(world, 3);
     const [a, b, c] = world.machines;

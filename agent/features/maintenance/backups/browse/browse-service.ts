@@ -10,6 +10,7 @@ import { fetchFiles, listFiles } from './browse.ts';
 import { datesOf } from './dates.ts';
 import type { FileRequest } from '../model/schemas.ts';
 import { ANY_NODE, secretOf } from '../model/keys.ts';
+import type { Parts } from '../operations/parts.ts';
 import type { Registry } from '../records/registry.ts';
 import type { IndexCache } from '../restic/repository.ts';
 import { addressOf } from '../storage/address.ts';
@@ -44,8 +45,7 @@ function indexCacheOf(registry: Registry): IndexCache {
 
 /** Reads from the newest backup that an online node can read. Yields the file content, or the listing as JSON. */
 export async function* browse(
-  platform: Platform,
-  registry: Registry,
+  { platform, registry, scheduler }: Pick<Parts, 'platform' | 'registry' | 'scheduler'>,
   { node, ...request }: FileRequest & { readonly node?: string | undefined },
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
@@ -61,6 +61,7 @@ export async function* browse(
     const { streams } = platform.as(principal);
     return yield* streams.open(reader.aid, 'backups.browse-here', { ...request, target: path }, { signal });
   }
+  scheduler.refuseDuringFirstRun(request.target);
   throw new Fault(errors.backupNotFound, `no online node can read ${request.target ?? 'a backup'}`);
 }
 

@@ -29,7 +29,7 @@ import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
 import { backUpNow, endBackups, scheduleBackup } from '../public/changes.ts';
 import { gapProblems } from '../reports/gaps.ts';
 
-/** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
+/** How long a result is awaited between two checks that the run is still under way. */
 const FOLLOW_MS = 30 * SECOND;
 const POLL_MS = 250;
 
@@ -244,9 +244,8 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
 
 /** Waits for the first result of a run that is not in `before`, and prints it. */
 async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<ExitCode | undefined> {
-  const { node, path, invocation, context } = scheduled;
+  const { node, path, context } = scheduled;
   const { output } = context;
-  const everyMs = invocation.number('every');
   const runner = node ?? 'the node';
   context.signal.addEventListener('abort', () =>
     output.note('The backup goes on. `robonet operations` lists it, and can cancel it.'),
@@ -256,7 +255,7 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
     return nextResult(scheduled, before, () => systemClock.mono() >= deadline);
   };
   let result = await follow();
-  if (everyMs === undefined && result === undefined) {
+  if (result === undefined) {
     output.note(printable(`waiting for ${runner}; Ctrl-C leaves the run going`));
     for (let isOver = false; !isOver && result === undefined; result = await follow())
       isOver = await hasEnded(scheduled);
@@ -278,17 +277,13 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
     const hasLost = (result?.lastGood?.vanished ?? 0) > 0 || countLost(result?.lastGood) > countLost(earlier?.lastGood);
     if (!isComplete || hasLost) return EXIT.failed;
   }
-  if (result === undefined && everyMs === undefined) {
+  if (result?.lastGood == null) {
     if (!output.json)
       output.complain(
         printable(`the run on ${runner} ended without a result`),
         '  Its agent has restarted, or an earlier run still locks the target. Run the backup again in a minute.',
       );
     return EXIT.failed;
-  }
-  if (result?.lastGood == null) {
-    output.line(printable(`${runner} has not finished the run yet; \`robonet backup list\` will show its result`));
-    return undefined;
   }
   const { generation, objects, volumes = 0, bytes, apps = [], omitted = [] } = result.lastGood;
   const kinds = Object.entries({ object: objects, volume: volumes }).filter(([, count]) => count > 0);

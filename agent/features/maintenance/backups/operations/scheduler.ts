@@ -17,6 +17,7 @@ import { intervalAfter } from '../model/timing.ts';
 import { scheduledRun, type ScheduledRunInput, scheduledRunInput } from '../public/backup-kinds.ts';
 import { keyOf, type Registry, type Schedule } from '../records/registry.ts';
 import type { Location } from '../records/results.ts';
+import type { Destination } from '../model/schemas.ts';
 import { CLOCK_TOLERANCE_MS } from '../reports/report.ts';
 import type { RestoreList } from './restore-list.ts';
 import { errors } from '../storage/errors.ts';
@@ -151,6 +152,25 @@ export class Scheduler {
     return { isRunning: !isDryRun || operation !== undefined, ...(operation && { operation }) };
   }
 
+  /** Returns the known backups, and marks those whose schedule an online node is running. */
+  listWithRuns(): Destination[] {
+    const { members } = this.#platform;
+    const runs = members.online().flatMap(({ aid, name }) => this.#running(aid).map(({ path }) => ({ name, path })));
+    return this.#registry.list().map((backup) => {
+      const isRunning = runs.some(({ name, path }) => path === backup.path && [name, ANY_NODE].includes(backup.host));
+      return isRunning ? { ...backup, isRunning } : backup;
+    });
+  }
+
+  /** Throws if the first run to `target`, or to any target, is under way. Call this where no backup was found. */
+  refuseDuringFirstRun(target: string | undefined): void {
+    const first = this.listWithRuns().find(
+      ({ path, lastGood, isRunning }) => isRunning === true && lastGood === null && path === (target ?? path),
+    );
+    if (first !== undefined)
+      throw new Fault(errors.backupFolderBusy, `the first run of the backup to ${first.path} is still under way`);
+  }
+
   /** Whether the schedule alone started the current run, so that nobody reads its result. */
   isUnattended(where: Location): boolean {
     const attempts = this.#attempts.get(keyOf(where));
@@ -164,11 +184,10 @@ export class Scheduler {
     if (attempts !== undefined && !isQueued(attempts)) attempts.isRequested = false;
   }
 
-  #running(): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
-    const self = this.#platform.members.self().aid;
+  #running(runner = this.#platform.members.self().aid): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
     return this.#operations
       .list()
-      .filter(({ kind, state, node }) => kind === scheduledRun.name && state === 'running' && node === self)
+      .filter(({ kind, state, node }) => kind === scheduledRun.name && state === 'running' && node === runner)
       .flatMap(({ id, input }) => {
         const run = scheduledRunInput.safeParse(input).data;
         return run === undefined ? [] : [{ ...run, id }];
