@@ -71,3 +71,11 @@ test('a node must work for longer after each failure within a day, but not after
   expect(outages.map((outage, hour) => minutesAfter(outage, hour * HOUR))).toEqual([1, 1, 1, 4, 16]);
   expect(minutesAfter('failed', 30 * HOUR)).toBe(1);
 });
+
+test('an outage counts once, even if the node seems to be online for a moment', () => {
+  const steadiness = new Steadiness();
+  const observations = { 0: 'working', 600: 'failed', 602: 'working', 605: 'failed', 630: 'working' };
+  for (const [seconds, observation] of Object.entries(observations))
+    steadiness.observe('a', observation, seconds * 1_000);
+  expect(steadiness.of('a', 630_000 + MINUTE)).toBe('steady');
+});

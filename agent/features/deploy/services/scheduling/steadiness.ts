@@ -7,8 +7,11 @@ export type Observation = 'working' | 'paused' | 'failed';
 interface History {
   /** Undefined unless the node works. */
   workingSince: number | undefined;
-  /** True from a failure until the node works again, so that one outage counts once. */
-  hasFailed: boolean;
+  /**
+   * True once the node has worked for `steadyMsMin` since its last failure. Only then does a failure count, so that one
+   * outage counts once, even if a late report or the node's boot makes it look online for a moment.
+   */
+  hasWorked: boolean;
   failedAt: readonly number[];
 }
 
@@ -17,11 +20,12 @@ export class Steadiness {
 
   /** Call this in every round. `now` is monotonic. */
   observe(node: string, observation: Observation, now: number): void {
-    const history = this.#histories.get(node) ?? { workingSince: undefined, hasFailed: false, failedAt: [] };
+    const history = this.#histories.get(node) ?? { workingSince: undefined, hasWorked: false, failedAt: [] };
     this.#histories.set(node, history);
-    if (observation === 'failed' && !history.hasFailed)
+    if (now - (history.workingSince ?? now) >= LIMITS.steadyMsMin) history.hasWorked = true;
+    if (observation === 'failed' && history.hasWorked)
       history.failedAt = [...history.failedAt.filter((at) => now - at < LIMITS.failureMemoryMs), now];
-    if (observation !== 'paused') history.hasFailed = observation === 'failed';
+    if (observation === 'failed') history.hasWorked = false;
     history.workingSince = observation === 'working' ? (history.workingSince ?? now) : undefined;
   }
 

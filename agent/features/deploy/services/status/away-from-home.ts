@@ -79,7 +79,7 @@ export class AwayFromHome {
       case 'drained':
         return `It returns when ${home.name} is in service again`;
       case 'unsteady':
-        return `It returns later, because ${home.name} keeps failing`;
+        return `It returns later, because ${home.name} has been offline or in a critical condition more than once within a day`;
       case 'unfit': {
         const obstacles = this.#parts.nodes.obstacles(home, name, spec).join(', ');
         return `It cannot return to ${home.name}: ${obstacles || `it does not respond, or ${TASKS_OFF}`}`;
