@@ -1,6 +1,6 @@
 /** Which node holds a floating address. Pure. */
 import { hash } from 'node:crypto';
-import type { Backend, Candidate, Publication } from './public/publication.ts';
+import { type Backend, type Candidate, hasNodePortsOn, type Publication } from './public/publication.ts';
 
 /** Returns the publications of each floating address. */
 export function byAddress(publications: readonly Publication[]): ReadonlyMap<string, readonly Publication[]> {
@@ -38,3 +38,8 @@ export function wantsAddress(
   const stays = isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
   return stays || chosen?.node === self;
 }
+
+/** Whether `node` has ports at the address of `sharers` that need no proxy, and no other node has a healthy replica. */
+export const isServedOnlyBy = (sharers: readonly Publication[], node: string): boolean =>
+  sharers.some((each) => hasNodePortsOn(each, node)) &&
+  sharers.every(({ backends }) => backends.every((each) => each.node === node || each.state !== 'healthy'));

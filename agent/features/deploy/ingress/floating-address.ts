@@ -25,7 +25,7 @@ export class FloatingAddress {
   readonly #onChange: () => void;
   readonly #kept: KeptAddress;
   #isLeased = false;
-  #isRestarting = false;
+  #outlastsAgent = false;
   #device: string | undefined;
   #running: Promise<void> | undefined;
   #refusedSince: number | undefined;
@@ -66,9 +66,9 @@ export class FloatingAddress {
     return this.#running ?? Promise.resolve();
   }
 
-  /** Leaves a held address on its interface for the next agent. Gives it up if too few voters reserve it. */
-  keepThroughRestart(): Promise<void> {
-    this.#isRestarting = true;
+  /** Leaves a held address on its interface for the time of a reservation. Gives it up if too few voters reserve it. */
+  keepWithoutAgent(): Promise<void> {
+    this.#outlastsAgent = true;
     return this.want(undefined);
   }
 
@@ -91,7 +91,7 @@ export class FloatingAddress {
       this.#onChange();
     }
     this.#refusedSince = undefined;
-    if (!this.#isRestarting) await this.#kept.giveUp();
+    if (!this.#outlastsAgent) await this.#kept.giveUp();
   }
 
   async #claim(device: string): Promise<void> {
@@ -164,7 +164,7 @@ export class FloatingAddress {
         if (failure !== undefined) throw new Error(failure);
       }
       const reservedUntil =
-        this.#isRestarting && this.#isLeased ? await this.#kept.reserve(claim.id, device) : undefined;
+        this.#outlastsAgent && this.#isLeased ? await this.#kept.reserve(claim.id, device) : undefined;
       if (reservedUntil !== undefined) extend(reservedUntil);
       isLeftToNextAgent = reservedUntil !== undefined;
     } finally {

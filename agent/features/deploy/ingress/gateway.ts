@@ -10,7 +10,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { byAddress, wantsAddress } from './address-holder.ts';
+import { byAddress, isServedOnlyBy, wantsAddress } from './address-holder.ts';
 import { Certificates } from './certificates.ts';
 import { contract } from './contract.ts';
 import { describeOccupant, type Directory, type Obstacles } from './directory.ts';
@@ -212,11 +212,19 @@ export class Gateway {
     await Promise.all([
       withdrawn,
       this.names.close(),
-      ...[...this.addresses.values()].map((each) =>
-        keepsAddresses ? each.keepThroughRestart() : each.want(undefined),
+      ...[...this.addresses].map(async ([address, each]) =>
+        keepsAddresses || (await this.#servesWithoutAgent(address)) ? each.keepWithoutAgent() : each.want(undefined),
       ),
     ]);
     this.#forwarder.close();
+  }
+
+  /** Whether the containers that go on running here would serve the address, and no other node could. */
+  async #servesWithoutAgent(address: string): Promise<boolean> {
+    const { members, workloads } = this.#platform;
+    const isOnlyHere = isServedOnlyBy(this.#holdable.get(address) ?? [], members.self().aid);
+    if (!isOnlyHere || this.addresses.get(address)?.isHeld !== true) return false;
+    return !(await workloads.services.isSystemStopping().catch(() => true));
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Keeps a floating address on this node while its agent restarts, by a reservation with the voters. */
+/** Keeps a floating address on this node while its agent is away, by a reservation with the voters. */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';

@@ -140,6 +140,21 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(world.network.addressConflicts, 0);
   },
 
+  async 'an address stays with its containers while the agent is stopped, and follows their failover'(world) {
+    await Owner.setUp(world, 3, 0);
+    await up(world, 'wiki');
+    const holder = await together(world, 20_000, ['wiki']);
+    await sleep(10_000);
+    const end = world.faults.begin([holder], 'agent-restart');
+    await holder.stopAgent();
+    assert(!(await world.until(async () => !(await answers('wiki')), 50_000, 500)), 'the address has left');
+    const hasMoved = async () => !world.network.holdersOf(ADDRESS).includes(holder) && (await answers('wiki'));
+    assert(await world.until(hasMoved, 30_000, 500));
+    assert.equal(world.network.addressConflicts, 0);
+    holder.startAgent();
+    end();
+  },
+
   async 'a kept address has one holder while the voters restart, and moves if its agent stays away'(world) {
     await Owner.setUp(world, 3, 0);
     await up(world, 'dns');
