@@ -69,6 +69,10 @@ export const documents = {
     files: z.array(z.string()),
     withheld: z.array(z.string()).describe('private files and variables that were left out'),
     omitted: z.array(z.string()).optional().describe('with --with-data: what the app has, and the folder lacks'),
+    outdated: z
+      .array(z.string())
+      .optional()
+      .describe("without --with-data: the project's folders and files that lack the app's changes"),
     command: z.array(z.string()).describe('deploys the app from there'),
   }).describe('`app export`'),
   'app-down': documentOf('app-down', {

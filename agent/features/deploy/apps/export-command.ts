@@ -22,7 +22,7 @@ import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { PROJECT_FOLDER } from './docker-export.ts';
-import { mountedFilesOf, writeFiles } from './export-files.ts';
+import { mountedFilesOf, writablePathsOf, writeFiles } from './export-files.ts';
 import { appNameOf } from './find-app.ts';
 import { escapesFolder } from '#core/node/portable-path.ts';
 
@@ -103,19 +103,37 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
       context,
     );
   }
+  const partial = Object.entries(source.files).flatMap(([path, file]) =>
+    typeof file === 'object' && file.isPartial === true ? path : [],
+  );
+  const writable = writablePathsOf(name, source);
+  const outdated = writable.map(({ path }) => path);
+  // On its node, a live folder has the app's present files, so its owner expects them in the export.
+  const lacksFiles = partial.length > 0 || writable.some(({ isLive }) => isLive);
   const run = (): number => {
     write();
     rememberFetched(context.env, names, (bytes) => exportedHash(name, bytes));
-    output.document('app-export', { name, files: names, withheld: view.withheld, command });
+    output.document('app-export', {
+      name,
+      files: names,
+      withheld: view.withheld,
+      outdated,
+      command,
+    });
     output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${quoteArgv(command)}`));
     if (view.withheld.length > 0)
       output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
-    const partial = files.flatMap(([path, file]) => (typeof file === 'object' && file.isPartial === true ? path : []));
-    for (const path of partial)
+    for (const path of outdated)
+      output.complain(
+        printable(
+          `${path} is as it was last deployed, without the app's changes; --with-data or \`robonet volume get\` gives those.`,
+        ),
+      );
+    for (const path of partial.filter((each) => !outdated.includes(each)).map(place))
       output.complain(
         printable(`${path} has only some of its files; --with-data or \`robonet volume get\` gives all.`),
       );
-    const isWhole = partial.length === 0 && (view.withheld.length === 0 || !withPrivate);
+    const isWhole = !lacksFiles && (view.withheld.length === 0 || !withPrivate);
     return isWhole ? EXIT.ok : EXIT.partlyFailed;
   };
   return runLocalChange({ plan: { steps: names.map((path) => `write ${path}`) }, run }, invocation, context);

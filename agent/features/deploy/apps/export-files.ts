@@ -1,6 +1,6 @@
 /** Writes the files of an exported app, with the modes that its containers need under Docker. */
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, posix } from 'node:path';
 import { readStoredSource } from '#agent/features/deploy/services/public/compose/read-source.ts';
 import { bytesOf } from '#agent/features/deploy/services/public/compose/source-tree.ts';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
@@ -18,6 +18,17 @@ export function mountedFilesOf(name: string, source: AppSource): readonly string
   return Object.keys(source.files).filter(
     (path) => paths.includes(tree.absolute(path)) && tree.kindOf(path) === 'file',
   );
+}
+
+/**
+ * Returns the folders and files that the app has in a volume, relative to the project. The source has them only as they
+ * were deployed.
+ */
+export function writablePathsOf(name: string, source: AppSource): readonly { path: string; isLive: boolean }[] {
+  const { app, tree } = readStoredSource(name, source, []);
+  const live = [...tree.folderUses].flatMap(([path, { kind }]) => (kind === 'live' || kind === 'shown' ? path : []));
+  const paths = new Set([...live, ...(app?.folders.values() ?? []), ...(app?.files.values() ?? [])]);
+  return [...paths].map((path) => ({ path: posix.relative(tree.directory, path) || '.', isLive: live.includes(path) }));
 }
 
 /**

@@ -229,7 +229,11 @@ describe('from another computer', () => {
     const up = (folder, ...flags) => run('app', 'up', folder, '--name', 'paper', ...flags);
     expect(await up(project('namesake', { 'compose.yaml': file('two') }), '--dry-run')).toContain('This replaces');
     const folder = join(mesh.folder, 'exported');
-    await run('app', 'export', 'paper', folder);
+    const exported = await a.robonet(['app', 'export', 'paper', folder]);
+    expect(exported).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/consume is as it was last deployed/),
+    });
     writeFileSync(join(folder, 'compose.yaml'), file('two'));
     const printed = await up(folder, '--yes');
     expect(printed).toContain('hostname: one -> two');

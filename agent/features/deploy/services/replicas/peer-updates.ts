@@ -236,7 +236,10 @@ function lanNodesOf({ platform, nodes, publisher }: Parts): ReadonlyMap<string, 
       const { aid, self: isSelf } = member;
       const known = isSelf ? lansOf().map(({ address }) => address) : [hostOf(member), ...publisher.addressesOf(aid)];
       const addresses = [...new Set(known)].filter((address) => isIPv4(address)).toSorted();
-      return [aid, { aid, addresses, isSelf, isOnline: nodes.isOnline(aid), isOftenAway: isOftenAway(platform, member) }];
+      return [
+        aid,
+        { aid, addresses, isSelf, isOnline: nodes.isOnline(aid), isOftenAway: isOftenAway(platform, member) },
+      ];
     }),
   );
 }

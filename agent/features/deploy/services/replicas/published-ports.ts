@@ -106,8 +106,12 @@ function routed(
 }
 
 /** Returns the routes to a node at its own addresses. */
-const routedOrOutside = (service: string, ports: OpenPorts, addresses: readonly string[], node: LanNode): RemotePorts[] =>
-  routed(service, ports, addresses, node).map((each) => ({ ...each, mayBeOutside: true }));
+const routedOrOutside = (
+  service: string,
+  ports: OpenPorts,
+  addresses: readonly string[],
+  node: LanNode,
+): RemotePorts[] => routed(service, ports, addresses, node).map((each) => ({ ...each, mayBeOutside: true }));
 
 const atReplicas = ({ service, replicas }: PublishingService): RemotePorts[] =>
   replicas

@@ -103,7 +103,12 @@ async function containerPort(
 }
 
 /** Returns the ports of one version of a service on a node. */
-function portsOf({ publisher, records }: TargetParts, name: string, spec: ServiceSpec, node: string): readonly OpenPorts[] {
+function portsOf(
+  { publisher, records }: TargetParts,
+  name: string,
+  spec: ServiceSpec,
+  node: string,
+): readonly OpenPorts[] {
   const publication = (usesHostNetwork(spec) ? publisher.publications() : []).find(({ service }) => service === name);
   const backend = publication?.backends.find((each) => each.node === node);
   // A version does not include `publish`.
@@ -138,7 +143,8 @@ async function publishedPort(
   if (host === undefined) return { refusal: 'this node is on no LAN' };
   if (ofReplica !== undefined || (await publisher.hasProxyOn({ port, protocol }, host))) return { host, port };
   // UDP would cross the LAN readable even to a closed port.
-  const isClosedUdp = protocol === 'udp' && !listenersOf('self', ['udp']).some((each) => each.port === port && isOpenToLan(each));
+  const isClosedUdp =
+    protocol === 'udp' && !listenersOf('self', ['udp']).some((each) => each.port === port && isOpenToLan(each));
   return { refusal: isClosedUdp ? `${name} does not run on this node` : OUTSIDE_THE_MESH };
 }
 

@@ -88,7 +88,9 @@ describe('a port of the node', () => {
     });
 
     test("is connected to the node's proxy", async () => {
-      expect(await response(await listen('tcp'), 'tcp', { publisher: { hasProxyOn: async () => true } })).toBe('connected');
+      expect(await response(await listen('tcp'), 'tcp', { publisher: { hasProxyOn: async () => true } })).toBe(
+        'connected',
+      );
     });
 
     test('is connected to another app that has the port, or to one that is still stopping', async () => {
@@ -226,19 +228,24 @@ describe('the relay', () => {
     ['says that the mesh does not have it', OUTSIDE_THE_MESH, true, 'got hello'],
     ['says so, but the address is not its own', OUTSIDE_THE_MESH, false, 'ECONNRESET'],
     ['refuses it for another cause', 'ECONNREFUSED', true, 'ECONNRESET'],
-  ])('uses the LAN for a published port only at the word of its node: one that %s', async (_case, refused, mayBeOutside, expected) => {
-    const { relay, dial, open, backend } = await start();
-    open.mockImplementation(async function* () {
-      yield { refused };
-    });
-    const { port } = backend.address();
-    const ports = { first: port, count: 1, protocol: 'tcp', address: '127.0.0.1', service: 'wiki', node: 'b' };
-    const { relayed } = await relay.serve('proxy', [], [{ ...ports, mayBeOutside }]);
-    const client = dial(port, relayed[0].relay);
-    client.setTimeout(2_000, () => client.end('nothing'));
-    expect(await text(expected === 'got hello' ? client.end('hello') : client).catch(({ code }) => code)).toBe(expected);
-    expect(relay.problems()).toEqual([]);
-  });
+  ])(
+    'uses the LAN for a published port only at the word of its node: one that %s',
+    async (_case, refused, mayBeOutside, expected) => {
+      const { relay, dial, open, backend } = await start();
+      open.mockImplementation(async function* () {
+        yield { refused };
+      });
+      const { port } = backend.address();
+      const ports = { first: port, count: 1, protocol: 'tcp', address: '127.0.0.1', service: 'wiki', node: 'b' };
+      const { relayed } = await relay.serve('proxy', [], [{ ...ports, mayBeOutside }]);
+      const client = dial(port, relayed[0].relay);
+      client.setTimeout(2_000, () => client.end('nothing'));
+      expect(await text(expected === 'got hello' ? client.end('hello') : client).catch(({ code }) => code)).toBe(
+        expected,
+      );
+      expect(relay.problems()).toEqual([]);
+    },
+  );
 
   test('resets a connection to a closed port, which is no problem of the mesh', async () => {
     const { dial, relay, backend } = await start();

@@ -254,7 +254,8 @@ interface Place extends Pick<RemotePorts, 'mayBeOutside'> {
 }
 
 function placesOf(destination: Destination): readonly Place[] {
-  if ('published' in destination) return destination.published.map(({ service, node, mayBeOutside = false }) => ({ service, node, mayBeOutside }));
+  if ('published' in destination)
+    return destination.published.map(({ service, node, mayBeOutside = false }) => ({ service, node, mayBeOutside }));
   const { service = '', node, dockerAddress } = destination.peer.shared ?? {};
   return [{ service, node, dockerAddress }];
 }

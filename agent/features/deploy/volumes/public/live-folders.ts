@@ -16,7 +16,7 @@ export const liveFolder = z.object({
       '`pending`: it waits for its volume; `copied`: the app uses a copy of this single file; `returned`: it is plain, and has the files of the removed app',
     ),
   original: z.string().optional().describe("where the folder's earlier contents were put"),
-  journal: z.string().optional().describe("a journal beside a returned file that SQLite could not apply"),
+  journal: z.string().optional().describe('a journal beside a returned file that SQLite could not apply'),
   conflict: z
     .string()
     .optional()
