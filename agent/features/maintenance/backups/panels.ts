@@ -109,7 +109,7 @@ function outcomeOf(backup: Destination): Cell {
   if (backup.schedule?.ended != null) return { text: 'no longer runs', tone: 'critical', link };
   if (backup.lastFailure !== null) return { text: 'failed', tone: 'critical', link };
   if (backup.lastGood === null)
-    return backup.isRunning === true
+    return backup.isFirstRunUnderWay === true
       ? { text: 'under way', tone: 'active' }
       : { text: 'not finished', tone: 'warning' };
   if (backup.failedDrills !== undefined) return { text: 'failed a drill', tone: 'critical', link };

@@ -143,7 +143,7 @@ async function locate(
   known.sort((a, b) => rankOf(b) - rankOf(a) || copiedAt(b) - copiedAt(a) || ranAt(b) - ranAt(a));
   const path = from ?? known[0]?.path;
   if (path === undefined) {
-    scheduler.refuseDuringFirstRun(undefined);
+    await scheduler.refuseDuringFirstRun(undefined);
     throw new Fault(errors.backupNotFound, 'this mesh knows no backup', {
       next: inTerminal('Add --from TARGET, and --key-file FILE if another mesh made it.'),
     });

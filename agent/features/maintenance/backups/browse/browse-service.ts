@@ -61,7 +61,7 @@ export async function* browse(
     const { streams } = platform.as(principal);
     return yield* streams.open(reader.aid, 'backups.browse-here', { ...request, target: path }, { signal });
   }
-  scheduler.refuseDuringFirstRun(request.target);
+  await scheduler.refuseDuringFirstRun(request.target);
   throw new Fault(errors.backupNotFound, `no online node can read ${request.target ?? 'a backup'}`);
 }
 

@@ -84,7 +84,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       : backup.schedule.ended === null
         ? `${describeTiming(backup.schedule)}, by ${backup.schedule.author}`
         : 'suspended',
-    `${lastGoodText(backup, now)}${backup.isRunning === true ? '; a run is under way' : ''}`,
+    backup.isFirstRunUnderWay === true ? 'first run under way' : lastGoodText(backup, now),
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
     backup.schedule === null ? '-' : describePolicy(backup.schedule),
   ]);

@@ -191,7 +191,7 @@ export const destination = z.strictObject({
     .extend({ at: time, needsFormerKey: z.boolean().optional().describe('the recovery key was replaced since') })
     .nullable(),
   lastFailure: failure.extend({ at: time }).nullable().describe('null if the last run was good'),
-  isRunning: z.boolean().optional().describe('in `backups.list`: a scheduled run is under way'),
+  isFirstRunUnderWay: z.boolean().optional().describe('only in `backups.list`, and only for a schedule'),
   damage: damage.optional().describe('what a restore found damaged, until a run has read the whole backup back'),
   failedDrills: z
     .array(z.string())

@@ -8,9 +8,9 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { backoffMs } from '#core/time/backoff.ts';
-import { MINUTE, type Millis } from '#core/time/time.ts';
+import { MINUTE, type Millis, SECOND } from '#core/time/time.ts';
 import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { intervalAfter } from '../model/timing.ts';
@@ -24,6 +24,8 @@ import { errors } from '../storage/errors.ts';
 
 /** The smallest change of the wall clock that counts as setting it. A smaller change is drift. */
 const CLOCK_STEP_MS_MIN = MINUTE;
+/** How long a listing waits for the node that runs a schedule. */
+const RESPONSE_MS_MAX = 2 * SECOND;
 
 interface Attempts {
   /** The author's signature of the schedule that these attempts belong to. A changed schedule runs at once. */
@@ -152,23 +154,38 @@ export class Scheduler {
     return { isRunning: !isDryRun || operation !== undefined, ...(operation && { operation }) };
   }
 
-  /** Returns the known backups, and marks those whose schedule an online node is running. */
-  listWithRuns(): Destination[] {
-    const { members } = this.#platform;
-    const runs = members.online().flatMap(({ aid, name }) => this.#running(aid).map(({ path }) => ({ name, path })));
-    return this.#registry.list().map((backup) => {
-      const isRunning = runs.some(({ name, path }) => path === backup.path && [name, ANY_NODE].includes(backup.host));
-      return isRunning ? { ...backup, isRunning } : backup;
-    });
+  /** Returns the known backups, and marks those whose first run is under way. */
+  listWithRuns(): Promise<Destination[]> {
+    return Promise.all(
+      this.#registry.list().map(async (backup) => {
+        const isFirstRunUnderWay =
+          backup.schedule !== null && backup.lastGood === null && (await this.#isRunning(backup));
+        return isFirstRunUnderWay ? { ...backup, isFirstRunUnderWay } : backup;
+      }),
+    );
   }
 
   /** Throws if the first run to `target`, or to any target, is under way. Call this where no backup was found. */
-  refuseDuringFirstRun(target: string | undefined): void {
-    const first = this.listWithRuns().find(
-      ({ path, lastGood, isRunning }) => isRunning === true && lastGood === null && path === (target ?? path),
+  async refuseDuringFirstRun(target: string | undefined): Promise<void> {
+    const backups = await this.listWithRuns();
+    const first = backups.find(
+      ({ path, isFirstRunUnderWay }) => isFirstRunUnderWay === true && path === (target ?? path),
     );
     if (first !== undefined)
       throw new Fault(errors.backupFolderBusy, `the first run of the backup to ${first.path} is still under way`);
+  }
+
+  /** Only the node that runs a schedule records its run. One that does not respond counts as having none. */
+  async #isRunning({ host, path }: Destination): Promise<boolean> {
+    const { members, rpc } = this.#platform;
+    const schedule = this.#registry.schedules().find((each) => each.host === ANY_NODE && each.path === path);
+    const remoteRunner = schedule && this.runnerOf(schedule);
+    const runner = members.online().find(({ aid, name }) => name === host || aid === remoteRunner)?.aid;
+    if (runner === undefined) return false;
+    const operations = await rpc
+      .call(runner, 'operations.list-here', {}, { timeoutMs: RESPONSE_MS_MAX })
+      .catch(ignoreFault);
+    return this.#running(operations ?? [], runner).some((run) => run.path === path);
   }
 
   /** Whether the schedule alone started the current run, so that nobody reads its result. */
@@ -184,9 +201,11 @@ export class Scheduler {
     if (attempts !== undefined && !isQueued(attempts)) attempts.isRequested = false;
   }
 
-  #running(runner = this.#platform.members.self().aid): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
-    return this.#operations
-      .list()
+  #running(
+    operations = this.#operations.list(),
+    runner = this.#platform.members.self().aid,
+  ): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
+    return operations
       .filter(({ kind, state, node }) => kind === scheduledRun.name && state === 'running' && node === runner)
       .flatMap(({ id, input }) => {
         const run = scheduledRunInput.safeParse(input).data;
