@@ -132,7 +132,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       const down = `ExecStopPost=${folder.script('start', 'down').join(' ')}`;
       await launch(unitOf(name), DESCRIPTION_PREFIX + version, ['/bin/true'], ['RemainAfterExit=yes', down]);
     }
-    this.#monitorOf(name).watchStart();
+    this.#monitorOf(name).watchStart(service.isResumed === true);
     const up = folder.script('start', 'up', ...startable);
     await launch(starterUnit(name), `roboNet start of service ${name}`, up, bindTo(unitOf(name)));
   }

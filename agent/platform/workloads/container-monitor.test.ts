@@ -65,6 +65,22 @@ test.each([
   expect(state.awaitsOnlyUptime).toBe(expected);
 });
 
+test.each([
+  [true, 0, 'running'],
+  [true, 1, 'starting'],
+  [false, 0, 'starting'],
+])('with `isResumed` %s, a new container with %d restarts is %s', async (isResumed, restarts, expected) => {
+  const files = { 'db.pid': String(process.pid) };
+  const folder = { read: (name) => files[name], readPlan: () => ({ version: '1', containers: [{ name: 'db' }] }) };
+  const since = String(process.hrtime.bigint() / 1_000n + 60_000_000n);
+  const db = { LoadState: 'loaded', SubState: 'running', ActiveEnterTimestampMonotonic: since, NRestarts: `${restarts}` };
+  showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, db]);
+  const monitor = new ContainerMonitor('shop', folder, { onChange: vi.fn() });
+  onTestFinished(() => monitor.close());
+  monitor.watchStart(isResumed);
+  expect((await monitor.observe()).containers[0].state).toBe(expected);
+});
+
 test('systemd is asked about a partly stopped service again only when its starter runs', async () => {
   const files = { waiting: 'its containers are restarting' };
   const folder = { read: (name) => files[name], readPlan: () => ({ version: '1', containers: [{ name: 'web' }] }) };

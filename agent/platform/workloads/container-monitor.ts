@@ -67,6 +67,8 @@ export class ContainerMonitor {
   /** Each container's process id and socket counts when it was last seen listening, by container name. */
   readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
   readonly #failures = new FailureCounter();
+  /** `ServiceWorkload.isResumed` of the last start. */
+  #isResumed = false;
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;
 
@@ -78,8 +80,9 @@ export class ContainerMonitor {
   }
 
   /** Watches the service's folder, and reports when the start ends or fails. Call it before the starter runs. */
-  watchStart(): void {
+  watchStart(isResumed: boolean): void {
     this.close();
+    this.#isResumed = isResumed;
     try {
       this.#watcher = watch(this.#folder.path, { persistent: false }, (_event, name) => {
         const isOver =
@@ -240,7 +243,8 @@ export class ContainerMonitor {
     const state = check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
     // Its runs may be shorter than its check's interval, and must not make the service unready each time.
     if (isRepeated && state === 'starting') return { state: 'running' };
-    if (upMs < UPTIME_MS_MIN) {
+    const needsUptime = !this.#isResumed || Number(unit['NRestarts'] ?? 0) > 0;
+    if (needsUptime && upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
       this.#uptimeTimer = systemClock
         .after(Math.ceil(UPTIME_MS_MIN - upMs), () => this.#host.onChange(this.#service))

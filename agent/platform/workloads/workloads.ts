@@ -64,6 +64,8 @@ export interface ServiceWorkload
   readonly finished?: readonly string[] | undefined;
   /** The jobs that run again, if they have completed under another version. Other unchanged jobs do not. */
   readonly repeated?: readonly string[] | undefined;
+  /** If true, the containers need no minimum uptime to count as running, until they exit for the first time. */
+  readonly isResumed?: boolean | undefined;
   readonly network?: ServiceNetwork | undefined;
   /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;

@@ -6,6 +6,7 @@ import { requestOf } from '#agent/features/deploy/services/public/deploy.ts';
 import { planDeployment } from '#agent/features/deploy/services/public/deploy-change.ts';
 import type { DeploymentPlan, FieldDiff } from '#agent/features/deploy/services/public/deployment.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import { isOfProjectPath } from '#agent/features/deploy/services/public/volume-names.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { Output } from '#core/node/command-line/output.ts';
@@ -16,8 +17,11 @@ import { appNameOf } from './find-app.ts';
 /** Warns if the current folder is the app's project, and has edits of mounted files that the app lacks. */
 export async function warnOfUnsentEdits(client: AgentClient, app: ServiceView, context: VerbContext): Promise<void> {
   const { name, spec } = app;
-  const hasMounts = Object.values(spec.containers ?? {}).some(({ mounts = [] }) => mounts.length > 0);
-  if (!hasMounts || (await appNameOf(undefined, context)) !== name) return;
+  const mounts = Object.values(spec.containers ?? {}).flatMap((container) => container.mounts ?? []);
+  const mayMountProject = mounts.some(
+    (mount) => mount.type !== 'volume' || mount.files !== undefined || isOfProjectPath(mount.source),
+  );
+  if (!mayMountProject || (await appNameOf(undefined, context)) !== name) return;
   const warn = (text: string): void => context.output.complain(...text.split('\n').map(printable));
   // The file's own warnings belong to `app up`.
   const nowhere = { write: () => true };

@@ -82,7 +82,9 @@ export class FakeProcess<Running extends Program> {
       if (run === this.#run) this.#onExit({ kind: 'exited', code });
     };
     this.#state = this.isRepeating ? 'completed' : 'starting';
-    this.#after(UPTIME_MS_MIN, () => this.#enter('running'));
+    const needsUptime = workload.isResumed !== true || run > 1;
+    if (needsUptime) this.#after(UPTIME_MS_MIN, () => this.#enter('running'));
+    else this.#state = 'running';
     try {
       const program = this.#host.createProgram({
         service: workload.name,

@@ -36,7 +36,53 @@ async function runsOf(world: World): Promise<number> {
   return webOf(world).context.volumes.get('/data').read('runs').length;
 }
 
+/** Runs a command that starts `web`. Returns its exit code, and for how long `web` had run when it ended. */
+async function timeStart(world: World, command: string, onStart = (_web) => {}) {
+  const earlier = webOf(world);
+  const result = world.robonet(command);
+  assert(await world.until(() => ![undefined, earlier].includes(webOf(world)), 60_000, 10));
+  const startedAt = performance.now();
+  onStart(webOf(world));
+  const { code } = await result;
+  return { code, uptimeMs: performance.now() - startedAt };
+}
+
 export const scenarios: Record<string, Scenario> = {
+  async 'only an app that was healthy until its stop starts without the minimum uptime'(world) {
+    await Owner.setUp(world, 1, 0);
+    const db = { ...COMMON, restart: 'always' };
+    const waits = async (command = 'app start shop --yes') => {
+      const { code, uptimeMs } = await timeStart(world, command);
+      assert.equal(code, 0);
+      return uptimeMs > 1_900;
+    };
+    await up(world, { db, web: WEB });
+    await world.must('app stop shop --yes');
+    assert.equal(await waits(), false);
+
+    webOf(world).context.exit(1);
+    await sleep(10_000);
+    await world.must('app stop shop --yes');
+    assert.equal(await waits(), true, 'after a recent failure');
+
+    await up(world, { db, web: { ...WEB, environment: { RELEASE: '2' } } });
+    assert.equal(await waits('app rollback shop --yes'), true, 'in a rollback');
+    await world.must('app stop shop --yes');
+    await world.must('app down shop --yes');
+    assert.equal(await waits(`app up ${SHARED_FOLDER}/shop --yes`), true, 'after a removal');
+  },
+
+  async 'the start of a stopped app fails if its container exits before it listens'(world) {
+    await Owner.setUp(world, 1, 0);
+    await up(world, { db: { ...COMMON, restart: 'always' }, web: WEB });
+    await world.must('app stop shop --yes');
+    const { code } = await timeStart(world, 'app start shop --yes', (web) => {
+      web.httpStatus = null;
+      void sleep(1_500).then(() => web.context.exit(1));
+    });
+    assert.equal(code, 1);
+  },
+
   async 'a job that is always restarted undoes no update, and is no crash loop'(world) {
     await Owner.setUp(world, 1, 0);
     await up(world, { web: WEB });

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
 import { useVirtualTime } from '#test/kit/virtual-time.ts';
 import { Registry } from './registry.ts';
@@ -15,6 +16,7 @@ test.each([
       historyOf: () => [{ spec: { containers: { web: {}, db: {} } } }, { spec: null }],
       deploymentsOf: () => ({}),
     },
+    progress: new EventEmitter(),
     nodes: { isOnline: () => true, reports: () => report, nameOf: (node) => node, find: () => undefined },
   });
   expect(await registry.awaitStop('photos', ['pi'], new AbortController().signal)).toEqual(unconfirmed);

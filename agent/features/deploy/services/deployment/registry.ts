@@ -9,6 +9,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { advise, inTerminal, listing } from '#core/errors/advice.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -53,6 +54,8 @@ import { awaitReturnedFolders } from './returned-folders.ts';
 import { replacedSources } from './replaced-sources.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 import { checkMode } from '../cluster/global-services.ts';
+
+const STOP_POLL_MS = 100;
 
 interface Request extends Omit<DeployRequest, 'target'> {
   readonly spec: ServiceSpec;
@@ -305,14 +308,24 @@ export class Registry {
   }
 
   async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
-    const { records, nodes } = this.#parts;
+    const { records, nodes, progress } = this.#parts;
     const specs = records.historyOf(name).flatMap(({ spec }) => spec ?? []);
     const timeouts = specs.map((spec) => stopPeriodOf(spec) + (spec.containers ? LIMITS.containerRemovalMs : 0));
     const deadline = systemClock.mono() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
     const unconfirmed = hosts.map(async (node) => {
-      for (; nodes.isOnline(node) && systemClock.mono() < deadline; await systemClock.sleep(100, { signal }))
-        if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
-      return [nodes.nameOf(node)];
+      // Only the leader is told that a replica has stopped.
+      const wakeup = new Wakeup();
+      progress.on('change', wakeup.wake);
+      try {
+        while (nodes.isOnline(node) && systemClock.mono() < deadline) {
+          if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
+          await wakeup.sleep(STOP_POLL_MS, signal);
+          signal.throwIfAborted();
+        }
+        return [nodes.nameOf(node)];
+      } finally {
+        progress.off('change', wakeup.wake);
+      }
     });
     const running = (await Promise.all(unconfirmed)).flat();
     if (running.length === 0) await awaitReturnedFolders(this.#parts, name, signal);

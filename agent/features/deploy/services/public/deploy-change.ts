@@ -19,7 +19,7 @@ import { completeDeployment, viewOf } from './follow-deployment.ts';
 import { changeOrderOf, deploymentIdOf, mustOutlastRestart, partsOfId, signedDeployment } from './operations.ts';
 import { planOf } from './plan-texts.ts';
 import { describeRollout } from './describe-rollout.ts';
-import { awaitStoppedContainers } from './replica-changes.ts';
+import { awaitStart, awaitStoppedContainers } from './replica-changes.ts';
 import type { ServiceView } from './schemas.ts';
 import { unconfirmedStopText } from './stop.ts';
 
@@ -51,7 +51,7 @@ export const deployService = defineChange({
       throw error;
     });
     if (stopsSome && !isDetached) return awaitStoppedContainers(name, context);
-    const view = waiting ?? (await viewOf(api, name, context));
+    const view = waiting ?? (await (isDetached ? viewOf(api, name, context) : finalView(deployment, context)));
     // A deployment is done as soon as its replicas are unassigned, when their containers may still write.
     const nodes = before?.replicas.map(({ aid }) => aid);
     const { unconfirmed = [] } = nodes === undefined ? {} : await api.call('services.await-stop', { name, nodes });
@@ -99,6 +99,15 @@ async function start(
   const { input, privateData } = changeOrderOf(plan, request, (await api.call('status', {})).self.aid);
   const { id } = await startOperation(api, signedDeployment, input, { privateData }, key);
   return { name: request.name, id: deploymentIdOf(id, input) };
+}
+
+/** Returns the view after a deployment. Throws if a container has exited since the leader found the rollout complete. */
+async function finalView({ name, version, phase }: DeploymentView, context: Runner): Promise<ServiceView> {
+  const view = await viewOf(context.api, name, context);
+  const isStartingAgain = view.replicas.some((each) => each.state === 'starting' && each.version === version);
+  if (phase !== 'done' || view.spec.replicas === 0 || !isStartingAgain) return view;
+  await awaitStart(name, undefined, context);
+  return viewOf(context.api, name, context);
 }
 
 /** The user has seen why a signed deployment stopped, so `status` need not report it. */

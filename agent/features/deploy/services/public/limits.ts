@@ -40,7 +40,7 @@ export const SERVICE_LIMITS = {
   containerRemovalMs: MINUTE,
   /** Delay before a replica that exited starts again. */
   restartMs: 2 * SECOND,
-  /** How long a process must stay up to count as healthy. */
+  /** How long a process must stay up to count as healthy, unless it was healthy until its app was stopped. */
   minUptimeMs: 2 * SECOND,
   /** The most connections from one node's containers to the apps of another node. Each UDP port in use counts as one. */
   relayedMax: 512,
@@ -62,6 +62,8 @@ export const SERVICE_LIMITS = {
   startingCheckMs: 500,
   /** Time from a start to the first check, and between the first checks of an update. */
   firstCheckMs: 200,
+  /** The shortest time between checks of a starting container that does not listen yet. */
+  portCheckMsMin: 50,
   /** The number of attempts to make an app's new connections wait during an update. */
   holdTries: 4,
   /** How long a start may wait before its images, ports and secrets are checked again. */

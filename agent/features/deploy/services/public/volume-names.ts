@@ -37,6 +37,9 @@ export function volumePathOf(name: string): string | undefined {
   return /^\.\.?(?:\/|$)/.test(origin) ? origin : `./${origin}`;
 }
 
+/** Whether a volume stands in for a folder or a file of its project. */
+export const isOfProjectPath = (name: string): boolean => /^(?:dir|file)\./.test(name);
+
 /** Names a volume in a message, such as "volume data" or "volume for ./conf.d". A command needs the name itself. */
 export function volumeTitle(name: string): string {
   const path = volumePathOf(name);

@@ -38,6 +38,8 @@ export class Health {
   #healthy = { from: 0, to: 0 };
   #isStable = false;
   #isOnTrial = true;
+  /** True if the last start resumed a version that was healthy until its stop. */
+  #isResumed = false;
   /** The number of failures during the probation. Undefined once a process has outlasted the probation. */
   #earlyFailures: number | undefined = 0;
   /** The times at which the replica became stable again after failures. */
@@ -90,6 +92,11 @@ export class Health {
     return pid !== known || (!hasPassed && now < Math.min(listenBy, since + this.#startPeriodMs));
   }
 
+  /** The time until the next look at the ports that `awaitsPorts` awaits. Most programs listen at once. */
+  portCheckMs(now: number): number {
+    return Math.max(LIMITS.portCheckMsMin, Math.ceil((now - Math.max(this.#process.since, this.#unreadyAt)) / 4));
+  }
+
   waitAt(now: number): Pick<ReplicaStatus, 'wait'> {
     const [reason, since = now] = [...this.#waits].at(-1) ?? [];
     if (reason === undefined) return {};
@@ -124,8 +131,9 @@ export class Health {
     this.#isStable = false;
   }
 
-  onStarted(): void {
+  onStarted(isResumed = false): void {
     this.endWait();
+    this.#isResumed = isResumed;
     if (this.#state.state !== 'failing' || this.#state.isBlocked === true)
       this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
@@ -178,8 +186,7 @@ export class Health {
     this.#process.hasPassed = true;
     this.#healthy = { from: this.#state.state === 'healthy' ? this.#healthy.from : now, to: now };
     const uptimeMs = now - this.#process.since;
-    if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs))
-      this.#state = { state: 'healthy', detail: null };
+    if (uptimeMs >= this.#uptimeMsMin) this.#state = { state: 'healthy', detail: null };
     this.#isStable = uptimeMs >= LIMITS.stableUptimeMs;
     if (uptimeMs >= LIMITS.probationMs) this.#earlyFailures = undefined;
     const hasRecovered = this.#isStable && this.#failures > 0;
@@ -208,6 +215,12 @@ export class Health {
   leaveRunning(detail: string): void {
     this.fail(detail, 0);
     this.#state = { ...this.#state, isLeftRunning: true };
+  }
+
+  /** How long a process that passes its checks must be up to count as healthy. */
+  get #uptimeMsMin(): number {
+    if (this.#failures > 1) return LIMITS.recoveryUptimeMs;
+    return this.#isResumed && this.#failures === 0 ? 0 : LIMITS.minUptimeMs;
   }
 
   #onFailedCheck(failure: string, now: number, rule: RestartRule): boolean {

@@ -58,6 +58,8 @@ export class LocalReplicas {
    */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   readonly #stoppedForDisk = new Set<string>();
+  /** By app that the owner has stopped on this node, the version that was healthy until then. */
+  readonly #resumable = new Map<string, string>();
   #lastResidents: ReadonlySet<string> = new Set();
   #isReady = false;
   /** Whether the store was current when the replicas were resumed. */
@@ -173,6 +175,7 @@ export class LocalReplicas {
     const residents = new Set(this.#residents());
     const hasDeparture = [...this.#lastResidents].some((name) => !residents.has(name));
     this.#lastResidents = residents;
+    for (const name of this.#resumable.keys()) if (!residents.has(name)) this.#resumable.delete(name);
     if (hasDeparture && this.#isReady && workloads.containers.isInstalled())
       health.loop('removing the containers of apps that have left').runUntilDone(() => this.#removeLeftovers());
   }
@@ -328,6 +331,7 @@ export class LocalReplicas {
       unstartedOf: (each) => unstartedOf(this.#parts, each),
       assignmentOf: (version) => this.#assignmentOf(first.name, version),
       recordFinished: (each, containers) => this.#recordFinished(each, containers),
+      resumedVersion: this.#resumable.get(first.name),
       lacksMemory: () => lacksMemory(this.#parts.platform),
       wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
       onFailing: (detail) => {
@@ -342,13 +346,16 @@ export class LocalReplicas {
         if (this.#isOwn(replica.assignment)) sync();
         this.#tellLeader();
       },
-      onStopped: () => {
+      onStopped: (wasHealthy) => {
         this.#replicas.delete(first.name);
+        if (wasHealthy) this.#resumable.set(first.name, replica.assignment.version);
         this.#parts.devices.forget(first.name);
         this.#parts.finishedJobs.onDeparture(replica.assignment);
         this.sync();
+        this.#tellLeader();
       },
     });
+    this.#resumable.delete(first.name);
     this.#replicas.set(first.name, replica);
     this.#choices.set(replica, choice);
   }

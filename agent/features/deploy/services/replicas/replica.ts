@@ -45,12 +45,15 @@ interface Host {
   unstartedOf?(assignment: Assignment): readonly string[];
   /** Remembers the jobs that have finished, so that a later start need not run them. */
   recordFinished?(assignment: Assignment, containers: readonly string[]): Promise<void>;
+  /** The version that was healthy on this node until the owner stopped it. Its first start needs no minimum uptime. */
+  readonly resumedVersion?: string | undefined;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
   /** Called when the replica's status has changed in a way that the scheduler acts on. */
   onProgress?(): void;
-  onStopped(): void;
+  /** `wasHealthy` is true if the replica was healthy, and had no recent failure, when its stop began. */
+  onStopped(wasHealthy: boolean): void;
 }
 
 /** A start that is under way. */
@@ -79,6 +82,10 @@ export class Replica {
   assignment: Assignment;
   readonly #host: Host;
   #isWanted = true;
+  /** True until the first start or change of the assignment, if that start is one of `Host.resumedVersion`. */
+  #isResuming: boolean;
+  /** Whether the replica was healthy at the last change of its assignment. */
+  #wasHealthy = false;
   #health: Health;
   #running: ProcessState | undefined;
   #start: Start | undefined;
@@ -116,6 +123,7 @@ export class Replica {
   constructor(assignment: Assignment, host: Host) {
     this.assignment = assignment;
     this.#host = host;
+    this.#isResuming = host.resumedVersion === assignment.version;
     this.#unstarted = host.unstartedOf?.(assignment) ?? [];
     this.#health = new Health(startPeriodOf(assignment.spec));
     this.loop = new ControlLoop(() => this.#step(), host.signal);
@@ -172,6 +180,9 @@ export class Replica {
     const isStopOrStart = next !== undefined && !isDeepStrictEqual(unstarted, this.#unstarted);
     this.#unstarted = unstarted;
     if (isSame && !isStopOrStart) return;
+    const { state, failures } = this.#health.status;
+    this.#wasHealthy = state === 'healthy' && failures === 0;
+    this.#isResuming = false;
     this.#isWanted = next !== undefined;
     this.#startOver();
   }
@@ -410,7 +421,7 @@ export class Replica {
     const secrets = await this.#host.readSecrets(assignment);
     await supervisor.prepare(assignment);
     const volumes = await this.#host.attachVolumes(assignment);
-    if (!(volumes instanceof Wait)) await supervisor.start(assignment, secrets, volumes, leftOut);
+    if (!(volumes instanceof Wait)) await supervisor.start(assignment, secrets, volumes, { leftOut });
   }
 
   /**
@@ -500,10 +511,13 @@ export class Replica {
     this.#host.admit(assignment);
     this.#start = undefined;
     update.beginTrial();
-    await supervisor.start(assignment, secrets, volumes);
+    // An update or a rollback may lead to the same version, after another has run elsewhere.
+    const isResumed = this.#isResuming && update.phase === 'none' && !facts.changesVersion;
+    this.#isResuming = false;
+    await supervisor.start(assignment, secrets, volumes, { isResumed });
     this.#started = assignment;
     this.#secrets = secrets;
-    health.onStarted();
+    health.onStarted(isResumed);
     return LIMITS.firstCheckMs;
   }
 
@@ -589,7 +603,10 @@ export class Replica {
     else if (mayAdmit) await update.admitClients(health.status.state);
     // Only now, because a proxy gives up on a connection that is still held.
     this.#isReachable = isReachable && health === this.#health;
-    if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
+    const intervalMs = intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
+    const awaitsOnlyPort = health.status.state === 'starting' && ofChecks === null && awaitedPort !== undefined;
+    const isCheap = spec.healthCommand === undefined;
+    if (!mustStop) return awaitsOnlyPort && isCheap ? Math.min(intervalMs, health.portCheckMs(now)) : intervalMs;
     await supervisor.stopFailing(name, this.#isServing);
     return health.backoffMs;
   }
@@ -598,7 +615,7 @@ export class Replica {
     await this.#host.supervisor.stop(this.assignment.name);
     await this.#host.update.end();
     if (this.#isWanted) return 0;
-    this.#host.onStopped();
+    this.#host.onStopped(this.#wasHealthy);
     return null;
   }
 }

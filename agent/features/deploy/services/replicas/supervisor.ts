@@ -25,6 +25,10 @@ export type ProcessState = WorkloadState;
 export type CursorLine = OutputLine;
 type Secrets = Readonly<Record<string, string>>;
 
+interface StartOptions extends Pick<ServiceWorkload, 'isResumed'> {
+  readonly leftOut?: readonly string[];
+}
+
 export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged' | 'stopFailing'> {
   /** Loads a version's images and files. Call this before `start`, while the earlier version still runs. */
   prepare(assignment: Assignment, onProgress?: (text: string) => void): Promise<void>;
@@ -36,12 +40,7 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
    */
   stopFailing(name: string, keepsServing: boolean): Promise<void>;
   /** Starts the containers that do not run yet, except `leftOut` and those that the owner has stopped. */
-  start(
-    assignment: Assignment,
-    secrets: Secrets,
-    volumes?: AttachedVolumes,
-    leftOut?: readonly string[],
-  ): Promise<void>;
+  start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes, options?: StartOptions): Promise<void>;
   /** Stops the containers whose devices were plugged in or unplugged since their start. */
   releaseDevices(assignment: Assignment): Promise<void>;
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
@@ -93,7 +92,7 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       if (assignment.spec.containers)
         groups.set(assignment, await prepareGroup(platform, withVariables(assignment), onProgress));
     },
-    start: async (assignment, secrets, volumes, leftOut) => {
+    start: async (assignment, secrets, volumes, { leftOut, isResumed } = {}) => {
       // An update keeps the containers that it does not change.
       await releaseDevices(assignment);
       const missingDevices = await devices.record(assignment);
@@ -103,7 +102,7 @@ export function supervisorOf(parts: Parts, relay: Relay): Supervisor {
       const jobs = await parts.finishedJobs.of(assignment, (other) =>
         differenceBetween(parts, other, assignment, secrets),
       );
-      await services.start({ ...workload, group, missingDevices, volumes, network, ...jobs });
+      await services.start({ ...workload, group, missingDevices, volumes, network, isResumed, ...jobs });
     },
     releaseDevices,
     stopChanged: async (assignment, secrets, keepsServing) => {
