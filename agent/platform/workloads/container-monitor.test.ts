@@ -73,7 +73,12 @@ test.each([
   const files = { 'db.pid': String(process.pid) };
   const folder = { read: (name) => files[name], readPlan: () => ({ version: '1', containers: [{ name: 'db' }] }) };
   const since = String(process.hrtime.bigint() / 1_000n + 60_000_000n);
-  const db = { LoadState: 'loaded', SubState: 'running', ActiveEnterTimestampMonotonic: since, NRestarts: `${restarts}` };
+  const db = {
+    LoadState: 'loaded',
+    SubState: 'running',
+    ActiveEnterTimestampMonotonic: since,
+    NRestarts: `${restarts}`,
+  };
   showUnits.mockReset().mockResolvedValue([{ LoadState: 'loaded', SubState: 'exited' }, {}, db]);
   const monitor = new ContainerMonitor('shop', folder, { onChange: vi.fn() });
   onTestFinished(() => monitor.close());

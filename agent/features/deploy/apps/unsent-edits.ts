@@ -19,7 +19,8 @@ export async function warnOfUnsentEdits(client: AgentClient, app: ServiceView, c
   const { name, spec } = app;
   const mounts = Object.values(spec.containers ?? {}).flatMap((container) => container.mounts ?? []);
   const mayMountProject = mounts.some(
-    (mount) => mount.type !== 'volume' || (mount.files ?? mount.ownerFiles) !== undefined || isOfProjectPath(mount.source),
+    (mount) =>
+      mount.type !== 'volume' || (mount.files ?? mount.ownerFiles) !== undefined || isOfProjectPath(mount.source),
   );
   if (!mayMountProject || (await appNameOf(undefined, context)) !== name) return;
   const warn = (text: string): void => context.output.complain(...text.split('\n').map(printable));

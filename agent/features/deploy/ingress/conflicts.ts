@@ -88,7 +88,7 @@ export async function checkPublication(
 
 export async function probeHere(
   platform: Platform,
-  { occupied }: Directory,
+  { occupied, services }: Directory,
   gateway: Gateway,
   { name, ports, hasHttp, address, service }: ParsedInputOf<Rpc['ingress.probe']>,
 ): Promise<OutputOf<Rpc['ingress.probe']>> {
@@ -126,10 +126,13 @@ export async function probeHere(
     });
   };
   const nameHolder = async (): Promise<string | null> => {
-    const holder = name === undefined ? undefined : await gateway.names.probe(lans, `${name}.local`);
+    if (name === undefined) return null;
+    // A new service starts during the remaining probes, and its deployment reports a late response when it ends.
+    const isNew = service !== null && !services.some((each) => each.service === service);
+    const holder = await gateway.names[isNew ? 'probeOnce' : 'probe'](lans, `${name}.local`);
     return holder === undefined
       ? null
-      : `${name ?? ''}.local is taken by the device at ${holder}; switch that off, or deploy with another --name`;
+      : `${name}.local is taken by the device at ${holder}; switch that off, or deploy with another --name`;
   };
   const [noHttp, ...holders] = await Promise.all([
     hasHttp ? portHolder(HTTP_PORT, 'tcp') : null,

@@ -26,7 +26,8 @@ function stage() {
     vi.useRealTimers();
   });
   const lans = [{ address: '10.0.0.1', contains: () => true }];
-  const probe = (name) => void names.probe(lans, name).then((holder) => log.push(`${Date.now()} ${holder ?? 'free'}`));
+  const probe = (name, method = 'probe') =>
+    void names[method](lans, name).then((holder) => log.push(`${Date.now()} ${holder ?? 'free'}`));
   return { log, socket, probe };
 }
 
@@ -60,4 +61,23 @@ test('a response to the last probe is reported when it arrives', async () => {
   socket.emit('message', response, { address: '10.0.0.9', port: 5353 });
   await vi.advanceTimersByTimeAsync(2_000);
   expect(log.at(-1)).toBe('740 10.0.0.9');
+});
+
+test('`probeOnce` returns after the wait for its first probe, and the other probes still follow', async () => {
+  const { log, probe } = stage();
+  probe('a.local', 'probeOnce');
+  await vi.advanceTimersByTimeAsync(300);
+  probe('a.local', 'probeOnce');
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(log).toEqual(['0 probe a.local', '250 probe a.local', '250 free', '300 free', '500 probe a.local']);
+});
+
+test('`probeOnce` reports a response to its first probe', async () => {
+  const { log, socket, probe } = stage();
+  probe('a.local', 'probeOnce');
+  await vi.advanceTimersByTimeAsync(240);
+  const response = encode({ type: 'response', answers: [{ type: 'A', name: 'a.local', ttl: 5, data: '10.0.0.9' }] });
+  socket.emit('message', response, { address: '10.0.0.9', port: 5353 });
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(log.at(-1)).toBe('240 10.0.0.9');
 });

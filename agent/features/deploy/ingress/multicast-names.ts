@@ -77,7 +77,22 @@ export class MulticastNames {
     return [...this.#links.values()].flatMap(({ responder }) => responder.formerNodes(systemClock.mono()));
   }
 
-  async probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
+  /** Probes the name three times, as RFC 6762 requires before its use. Returns the address of a machine that has it. */
+  probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
+    return this.#probe(lans, name, () => undefined);
+  }
+
+  /**
+   * Like `probe`, but returns as soon as the first probe has had no response. The other probes still follow. A lost
+   * packet can thus hide a machine, so the caller must ask `holderOf` again later.
+   */
+  probeOnce(lans: readonly Lan[], name: string): Promise<string | undefined> {
+    const { promise, resolve, reject } = Promise.withResolvers<string | undefined>();
+    this.#probe(lans, name, () => resolve(undefined)).then(resolve, reject);
+    return promise;
+  }
+
+  async #probe(lans: readonly Lan[], name: string, onUnanswered: () => void): Promise<string | undefined> {
     for (const [free, until] of this.#freeUntil) if (until <= systemClock.mono()) this.#freeUntil.delete(free);
     if (this.#freeUntil.has(name)) return this.holderOf(name);
     const probe = { name, wakeup: new Wakeup() };
@@ -87,8 +102,10 @@ export class MulticastNames {
       this.#tickEarly();
       const isOpen = (): boolean =>
         [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
-      for (const deadline = systemClock.mono() + PROBE_MS_MAX; isOpen() && systemClock.mono() < deadline;)
+      for (const deadline = systemClock.mono() + PROBE_MS_MAX; isOpen() && systemClock.mono() < deadline;) {
+        if (this.#links.values().every(({ responder }) => responder.isUnanswered(name))) onUnanswered();
         await probe.wakeup.sleep(TICK_MS);
+      }
       const holder = this.holderOf(name);
       if (holder === undefined && !isOpen()) this.#freeUntil.set(name, systemClock.mono() + FREE_MS);
       return holder;

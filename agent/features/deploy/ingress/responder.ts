@@ -102,6 +102,12 @@ export class Responder {
     return entry?.holder ?? (entry?.steps === 0 ? null : undefined);
   }
 
+  /** Whether the wait after the name's first probe has ended without a response. */
+  isUnanswered(name: string): boolean {
+    const entry = this.#names.get(name);
+    return entry !== undefined && entry.holder === undefined && entry.steps < PROBES;
+  }
+
   /** Whether a probe has been sent whose responses are still awaited. An early `tick` would cut that wait short. */
   get awaitsResponses(): boolean {
     return this.#names.values().some(({ steps }) => steps > 0 && steps <= PROBES);

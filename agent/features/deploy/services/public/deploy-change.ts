@@ -58,9 +58,13 @@ export const deployService = defineChange({
     if (unconfirmed.length > 0) return { message: '', skipped: [unconfirmedStopText(name, unconfirmed)], result: view };
     const isUnderWay = (isDetached && plan.lines.length > 0) || deployment.isPostponed === true;
     const outcome = outcomeOf(view, isUnderWay);
-    const hasSentFiles = !isUnderWay && !isDetached && plan.effects.some(({ kind }) => kind === 'file-sent');
-    if (!hasSentFiles || outcome.skipped !== undefined) return outcome;
-    return { ...outcome, skipped: await undeliveredEdits(api, request) };
+    if (isUnderWay || isDetached || outcome.skipped !== undefined) return outcome;
+    const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent');
+    const skipped = [
+      ...(hasSentFiles ? await undeliveredEdits(api, request) : []),
+      ...(gainsName(plan) ? await takenNames(api, name) : []),
+    ];
+    return skipped.length === 0 ? outcome : { ...outcome, skipped };
   },
 });
 
@@ -124,6 +128,20 @@ function undeliveredEdits(api: ApiCaller<ClientOptions>, request: DeployRequest)
     ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),
     (error: unknown) => [`Cannot check that your edits arrived: ${messageOf(error)}. Deploy them again.`],
   );
+}
+
+const gainsName = ({ change, spec, fields }: DeploymentPlan): boolean =>
+  spec.publish !== undefined && (change === 'created' || fields.some(({ field }) => field === 'publish'));
+
+/** The plan has waited only for the first probe of a new name, so another device may have responded since. */
+async function takenNames(api: ApiCaller<ClientOptions>, service: string): Promise<readonly string[]> {
+  const names = (await api.call('ingress.list', {}).catch(ignoreFault)) ?? [];
+  return names
+    .filter((each) => each.service === service && each.takenBy !== undefined)
+    .map(
+      ({ name, takenBy = '' }) =>
+        `${name}.local is taken by the device at ${takenBy}. Rename that device, or publish ${service} under another name.`,
+    );
 }
 
 function outcomeOf(view: ServiceView, isUnderWay: boolean): Outcome<ServiceView> {
