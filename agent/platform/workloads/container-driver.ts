@@ -399,7 +399,8 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     await stopUnits([starterUnit(service)]);
     await awaitStarts(folder.readPlan().containers.map(({ name }) => containerUnit(service, name)));
     folder.writeText('waiting', 'its containers are stopping');
-    folder.writeText('start', networkScript(service, 'suspend_service'));
+    // Without the file `removed`, the stop would run the script a second time.
+    folder.writeText('start', networkScript(service, 'suspend_service; : >"${0%/*}/removed"'));
   }
 
   async #canStopPartly(service: string): Promise<boolean> {
