@@ -19,7 +19,6 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   return directory.publications().map((publication) => {
     const node = chooseNode(publication, directory.candidates(publication));
     const added = publication.service === null ? directory.added.local.get(publication.name)?.value : undefined;
-    const takenBy = gateway.names.holderOf(`${publication.name}.local`);
     return {
       name: publication.name,
       service: publication.service,
@@ -28,7 +27,6 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       links: gateway.certificates.linksOf(publication),
       node: node === undefined ? null : gateway.networks.nameOf(node),
       addressSettings: publication.hasHttp ? directory.addressSettingsOf(publication.service ?? '') : [],
-      ...(takenBy !== undefined && { takenBy }),
       redirects: publication.hasHttp && publication.redirect !== false,
       problems: [
         ...problemsOf(publication, directory, gateway),

@@ -5,7 +5,7 @@ import { deployService } from './deploy-change.ts';
 useVirtualTime();
 
 /** Runs a deployment that the leader has found complete. Each view of its replica has the next of `states`. */
-function deploy(states, { plan, names } = {}) {
+function deploy(states, { plan, problems } = {}) {
   const spec = { replicas: 1, containers: { web: {} }, publish: {} };
   const app = { name: 'shop', version: '1' };
   const responses = {
@@ -15,10 +15,10 @@ function deploy(states, { plan, names } = {}) {
       const replica = { node: 'pi', version: '1', state: states.shift(), detail: 'container web has exited' };
       return [{ ...app, spec, state: replica.state, replicas: [replica], unplaced: null }];
     },
-    'ingress.list': () => names,
+    status: () => ({ problems }),
   };
   return deployService.run(
-    { spec, effects: [], fields: [], lines: [], ...plan },
+    { name: 'shop', spec, effects: [], fields: [], lines: [], ...plan },
     {
       input: { name: 'shop', target: { kind: 'start' } },
       api: { call: async (method) => responses[method]() },
@@ -33,8 +33,8 @@ test('a start fails if a container exits just after the leader has found the app
 
 test.each([
   ['shop', [expect.stringContaining('shop.local is taken by the device at 10.0.0.9')]],
-  ['wiki', undefined],
+  ['my-shop', undefined],
 ])('the first deployment of shop reports a late conflict only for its own name: %s', async (name, expected) => {
-  const names = [{ name, service: name, takenBy: '10.0.0.9' }];
-  expect((await deploy(['healthy'], { plan: { change: 'created' }, names })).skipped).toEqual(expected);
+  const problems = [{ code: 'NAME_CONFLICT', text: `${name}.local is taken by the device at 10.0.0.9`, next: '' }];
+  expect((await deploy(['healthy'], { plan: { change: 'created' }, problems })).skipped).toEqual(expected);
 });

@@ -62,7 +62,7 @@ export const deployService = defineChange({
     const hasSentFiles = plan.effects.some(({ kind }) => kind === 'file-sent');
     const skipped = [
       ...(hasSentFiles ? await undeliveredEdits(api, request) : []),
-      ...(gainsName(plan) ? await takenNames(api, name) : []),
+      ...(await lateConflicts(api, plan)),
     ];
     return skipped.length === 0 ? outcome : { ...outcome, skipped };
   },
@@ -130,18 +130,15 @@ function undeliveredEdits(api: ApiCaller<ClientOptions>, request: DeployRequest)
   );
 }
 
-const gainsName = ({ change, spec, fields }: DeploymentPlan): boolean =>
-  spec.publish !== undefined && (change === 'created' || fields.some(({ field }) => field === 'publish'));
-
-/** The plan has waited only for the first probe of a new name, so another device may have responded since. */
-async function takenNames(api: ApiCaller<ClientOptions>, service: string): Promise<readonly string[]> {
-  const names = (await api.call('ingress.list', {}).catch(ignoreFault)) ?? [];
-  return names
-    .filter((each) => each.service === service && each.takenBy !== undefined)
-    .map(
-      ({ name, takenBy = '' }) =>
-        `${name}.local is taken by the device at ${takenBy}. Rename that device, or publish ${service} under another name.`,
-    );
+/** Returns the conflicts of a new name. The plan has waited only for its first probe, and a device may respond later. */
+async function lateConflicts(api: ApiCaller, { name, change, spec, fields }: DeploymentPlan): Promise<string[]> {
+  const mayBeNew = change === 'created' || fields.some(({ field }) => field === 'publish');
+  if (spec.publish === undefined || !mayBeNew) return [];
+  const host = `${spec.publish.name ?? name}.local`;
+  const status = await api.call('status', {}).catch(ignoreFault);
+  return (status?.problems ?? [])
+    .filter(({ code, text }) => code === 'NAME_CONFLICT' && text.split(' ').includes(host))
+    .map(({ text, next }) => `${text}. ${next}`);
 }
 
 function outcomeOf(view: ServiceView, isUnderWay: boolean): Outcome<ServiceView> {
