@@ -74,7 +74,8 @@ export const scenarios: Record<string, Scenario> = {
 
   async 'the start of a stopped app fails if its container exits before it listens'(world) {
     await Owner.setUp(world, 1, 0);
-    await up(world, { db: { ...COMMON, restart: 'always' }, web: WEB });
+    // The start goes on after that of web, so no check sees web before it has closed its port.
+    await up(world, { web: WEB, worker: { ...COMMON, restart: 'always', depends_on: ['web'] } });
     await world.must('app stop shop --yes');
     const { code } = await timeStart(world, 'app start shop --yes', (web) => {
       web.httpStatus = null;
