@@ -29,6 +29,13 @@ export async function protect(platform: WithStore, service: string): Promise<voi
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }
 
+/** Whether a service of this name exists, or has left a record at its removal. */
+export function hasBeenDeployed({ store }: WithStore, service: string): boolean {
+  return ['definitions', 'histories', 'sealings'].some(
+    (kind) => store.raw.local.get(`services/trusted/${kind}/${service}`) !== undefined,
+  );
+}
+
 /** Whether the app waits for its data from Docker, which this principal is moving in. */
 export function isMovingIn({ store }: WithStore, service: string, { name, node }: Principal): boolean {
   const entry = store.raw.local.get(`services/trusted/definitions/${service}`);

@@ -86,6 +86,7 @@ export const peer: Examples = {
   'services.app-keys': { revision: 0, held: [], wasMember: false },
   'services.version-of': example({ name: 'vault', spec: { command: ['true'] } }, { fails: /cannot decrypt/ }),
   'services.lend-keys': { name: 'vault' },
+  'services.catalog-offer': { name: 'vault' },
   'services.folders': {},
   'services.missing-here': { paths: ['/srv/vault'] },
   'services.run-schedule-here': onApps(ofSchedule, { to: holder, fails: /has no scheduled command/ }),

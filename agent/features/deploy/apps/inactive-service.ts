@@ -1,6 +1,5 @@
 /** Turns a service of an inactive profile into a guest for `robonet app run`, and brings its image and files to the mesh. */
 import { randomUUID } from 'node:crypto';
-import { Readable } from 'node:stream';
 import { isMap, parseDocument } from 'yaml';
 import type { AgentClient } from '#agent/api/client.ts';
 import { buildImages } from '#agent/features/deploy/services/public/compose/build-images.ts';
@@ -13,6 +12,8 @@ import { pendingDigest } from '#agent/features/deploy/services/public/compose/tr
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import type { Guest } from '#agent/features/deploy/services/public/guest.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import { SEALING_VERSION } from '#agent/features/deploy/services/public/sealed-spec.ts';
+import { newUploadKey, uploadFiles } from '#agent/features/deploy/services/public/uploads.ts';
 import type { AppSource } from '#agent/features/deploy/services/public/source.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { child, itemsOf, textOf } from '#agent/lib/compose/field.ts';
@@ -103,6 +104,9 @@ export async function guestOf(
   };
   await buildImages(client, sources, { on: view.spec.on, needs: view.spec.needs, pull: false }, context);
 
+  // An agent of an earlier mesh version refuses the key, and stores all files of the app unencrypted.
+  const { mesh } = await client.call('status', {}, { signal });
+  const filesKey = (mesh?.version ?? 1) >= SEALING_VERSION ? newUploadKey() : undefined;
   const withFiles = async (mount: ContainerMount): Promise<ContainerMount> => {
     if (mount.type === 'volume' && mount.files !== undefined) {
       if (volumes.includes(mount.source)) return { ...mount, files: undefined };
@@ -112,12 +116,16 @@ export async function guestOf(
     }
     if (mount.type !== 'files') return mount;
     const files = tree.publicBundle(app.uploads.find((_, index) => pendingDigest(index) === mount.source)?.path ?? '');
-    const body = Readable.from([Buffer.from(JSON.stringify(files))]);
-    return { ...mount, source: (await client.call('images.put-files', {}, { signal, body })).digest };
+    return { ...mount, source: await uploadFiles(client, JSON.stringify(files), filesKey, signal) };
   };
   const mounts = await Array.fromAsync(own.mounts ?? [], withFiles);
   const pin = await pull(client, own.image, app.alwaysPulled.includes(name), context);
-  return { name, spec: { ...withValues({ ...own, mounts }, app, view), pin }, salt: randomUUID() };
+  return {
+    name,
+    spec: { ...withValues({ ...own, mounts }, app, view), pin },
+    ...(filesKey !== undefined && { filesKey }),
+    salt: randomUUID(),
+  };
 }
 
 /** A writable folder becomes a volume that only a deployment fills with the owner's files. */

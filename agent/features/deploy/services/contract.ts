@@ -7,6 +7,8 @@ import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
 import type { DeploymentOrder, PlannedMove } from './public/operations.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing, skipRemote } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
@@ -531,6 +533,13 @@ export const contract = {
       input: z.object({ name: serviceName }),
       output: z.array(z.object({ name: z.string(), value: z.string() })),
     },
+    'services.catalog-offer': {
+      summary: "What an app's catalogue would change, for a node without the app's key. Null if it follows none.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({ name: serviceName }),
+      output: z.object({ images: z.record(z.string(), z.string()), changesSettings: z.boolean() }).nullable(),
+    },
     'services.version-of': {
       summary: 'The version of a definition with encrypted values, for a node that plans a change without the key.',
       access: 'work',
@@ -700,6 +709,8 @@ declare module '#agent/platform/contract/contract.ts' {
       /** Returns the files that a definition of the app names by `digest`. Throws unless this node has the app's key. */
       filesOf(name: string, digest: string): ReturnType<Provided['images']['files']>;
       isOpenToManagers(name: string): boolean;
+      /** Returns the right that the principal needs to read an app's volumes, beyond that to a protected app. */
+      volumeTouches(name: string, by: Principal): Promise<readonly Touch[]>;
       provideCatalogUpdates(updates: CatalogUpdates): void;
       /** The standing approvals of unattended updates (`deployment/move-delegation.ts`). */
       readonly delegations: {

@@ -3,19 +3,35 @@ import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isMovingIn } from '#agent/platform/definitions/protected-services.ts';
-import { describePrincipal } from '#agent/platform/contract/principal.ts';
+import { rightToRead } from '#agent/features/deploy/volumes/public/rights.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { type Execution, rightToExecute } from './public/rights.ts';
 import { partsOfId } from './public/operations.ts';
 import type { Parts } from './cluster/parts.ts';
-import { fileTouches, hasSupplied, mayReadSource, valueTouches } from './cluster/value-access.ts';
+import { fileTouches, hasSupplied, knownVersions, mayReadSource } from './cluster/value-access.ts';
+import { holdsForeignValues } from './cluster/volume-access.ts';
 import { bundlesIn } from './public/containers.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { privateFilesOf } from './records/stored-source.ts';
 
+const foreignValuesOf = (name: string): string =>
+  `${name} has variables, arguments or files that somebody else deployed`;
+
+/** Returns the right that the principal needs to read the app's volumes, beyond that to a protected app. */
+export function volumeTouches(parts: Parts, name: string, by: Principal): readonly Touch[] {
+  const touch: Touch = {
+    kind: 'admin',
+    action: 'read its volumes',
+    reason: foreignValuesOf(name),
+    right: rightToRead(name),
+  };
+  return parts.platform.policy.allows(by, touch) || !holdsForeignValues(parts, name, by) ? [] : [touch];
+}
+
 const enterWithValues = (name: string): Touch => ({
   kind: 'admin',
   action: 'run commands in it',
-  reason: `${name} has variables, arguments or files that somebody else deployed`,
+  reason: foreignValuesOf(name),
 });
 
 export function touchesOf(parts: Parts): Touches<'services'> {
@@ -30,17 +46,14 @@ export function touchesOf(parts: Parts): Touches<'services'> {
     const { name, guest } = input;
     const spec = records.definitions.local.get(name)?.value.spec;
     const neighbours = permissions.protectedNeighbours(name, spec);
-    const { versions, replicas } = records.placementOf(name);
-    // During an update, a container may still have the values of the earlier version.
-    const running = [spec, ...replicas.map(({ version }) => versions[version])].filter((each) => each !== undefined);
-    const [values] = running.flatMap((each) => valueTouches(parts, name, principal, each));
+    const hasForeignValues = spec !== undefined && holdsForeignValues(parts, name, principal);
     const right = rightToExecute(input);
     return [
       permissions.touchOf(name, 'run commands in it'),
       ...neighbours.map((other) =>
         permissions.touchOf(other, `run commands in ${name}, which shares a network with it`),
       ),
-      ...(values === undefined ? [] : [enterWithValues(name)]),
+      ...(hasForeignValues ? [enterWithValues(name)] : []),
       ...fileTouches(parts, principal, guest === undefined ? [] : bundlesIn(guest.spec)),
     ].map((touch) => ({ ...touch, right }));
   };
@@ -79,10 +92,8 @@ export function touchesOf(parts: Parts): Touches<'services'> {
     'services.lend-keys': async ({ name }, context) => {
       const { node, witnesses = [] } = permissions.delegations.activeOf(name) ?? {};
       const isUpdater = [node, ...witnesses].includes(context.from);
-      const spec = records.definitions.local.get(name)?.value.spec;
-      // Whoever may change an app can also move it to its own node.
+      const [spec] = knownVersions(parts, name);
       const isAllowed =
-        !permissions.isProtected(name) ||
         isUpdater ||
         parts.encryption.isReader(name, context.from) ||
         (spec !== undefined && hasSupplied(parts, name, context.principal, spec)) ||

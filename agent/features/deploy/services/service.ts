@@ -4,7 +4,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { interruptionByRestart } from '#agent/features/cluster/holds/public/interruptions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { listCatalogUpdates } from './deployment/catalog-updates.ts';
+import { catalogOfferHere, listCatalogUpdates } from './deployment/catalog-updates.ts';
 import { Changes } from './status/changes.ts';
 import type { DataFolder, NodeReport } from './public/schemas.ts';
 import { definitionFor, mayReadValues } from './cluster/value-access.ts';
@@ -63,7 +63,7 @@ import { forecastProblems } from './disk-guard/disk-problems.ts';
 import { DiskStops } from './records/disk-stops.ts';
 import { FinishedJobs } from './records/finished-jobs.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
-import { touchesOf } from './rights.ts';
+import { touchesOf, volumeTouches } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
 import { paced } from '#agent/platform/control/paced.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -73,6 +73,7 @@ import { AppKeys, appKeysFor } from './cluster/app-keys.ts';
 import { filesOf } from './records/sealed-files.ts';
 import { Encryption } from './cluster/encryption.ts';
 import { AppEncrypter } from './preparation/encrypt-apps.ts';
+import type { TieCheck } from '#agent/features/deploy/volumes/public/interfaces.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
@@ -81,12 +82,13 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const hardware = await platform.use('hardware');
   const holds = await platform.use('holds');
   const records = new Records(store, secrets.dataKeys);
-  const volumes: VolumeLink = new VolumeLink(platform, records, async (name, node, by) => {
+  const checkTie: TieCheck = async (name, node, by) => {
     const { spec } = records.find(name).value;
     const member = members.find(node);
     const misses = nodes.misses(member, name, { ...spec, on: [node] });
     return misses.length > 0 ? `${member.name}: ${misses.join(', ')}` : describeLackedPaths(platform, spec, node, by);
-  });
+  };
+  const volumes: VolumeLink = new VolumeLink(platform, records, checkTie, (name, by) => volumeTouches(parts, name, by));
   const nodes = new Nodes(platform, records, secrets, volumes);
   const publisher = new Publisher(platform, records, nodes, secrets);
   const parts: Parts = {
@@ -255,6 +257,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
       filesOf: (name, digest) => filesOf(platform, records, name, digest),
       isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name),
+      async volumeTouches(name, by) {
+        await volumes.connect();
+        return volumeTouches(parts, name, by);
+      },
       async lastChangeOf(name) {
         const revision = (await records.definitions.get(name))?.revision ?? 0;
         return { revision, deployment: records.deploymentsOf(name).last?.id };
@@ -375,6 +381,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
         witnessUpdate(parts, from, name, pins, withCatalog),
       'services.app-keys': (request, { from }) => appKeysFor(platform, from, request),
+      'services.catalog-offer': ({ name }) => catalogOfferHere(parts, name),
       'services.version-of': ({ name, spec }) => parts.encryption.versionOf(name, spec),
       'services.lend-keys': ({ name }) => [...parts.encryption.lend(name)],
       'services.progress': (_, { from }) => {
@@ -408,8 +415,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* nodes.remoteReports.latest();
       },
       'services.private-source': ({ name, digest }) => sendPrivatePart(platform, name, digest),
-      async *'services.compare-files'(query, { upload }) {
-        for await (const listing of upload) yield await compareHere(platform, query, listing);
+      async *'services.compare-files'(query, { upload, principal }) {
+        const mayRead = volumeTouches(parts, query.name, principal).length === 0;
+        for await (const listing of upload) {
+          const result = await compareHere(platform, query, listing);
+          yield mayRead ? result : { ...result, conflicts: result.conflicts.map(({ path }) => ({ path })) };
+        }
       },
       async *'services.exec-here'({ guest, ...command }, { upload, signal, principal }) {
         if (command.schedule !== undefined) {

@@ -29,7 +29,7 @@ function checkExport(parts, volume, by) {
     isPermitted: () => false,
     isProtected: (app) => isProtected(parts.platform, app),
   };
-  new Policy(facts).check(by, touchesOf(parts)['volumes.export']({ volume }));
+  new Policy(facts).check(by, touchesOf(parts)['volumes.export']({ volume }, { principal: by }));
 }
 
 test.each(['db/data', 'db', 'data'])("after an admin's import, a member may not export %s", async (reference) => {
@@ -49,6 +49,13 @@ test('only the member that moves an app in needs no rights to claim its folders,
   expect(touches({ ...member, node: 'shed' })).not.toEqual([]);
   define({});
   expect(touches(member)).not.toEqual([]);
+});
+
+test('a member exports no volume of a service before this node knows who deployed it', () => {
+  const parts = setUp();
+  parts.platform.store.raw.local.set('services/trusted/histories/db', { value: pack([]) });
+  expect(() => checkExport(parts, 'db/data', member)).toThrow('while this node starts its services');
+  expect(() => checkExport(parts, 'db/data', admin)).not.toThrow();
 });
 
 test("a member's import does not protect the service", async () => {

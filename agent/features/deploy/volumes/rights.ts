@@ -5,7 +5,7 @@
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { deviceOf, isMovingIn, protect } from '#agent/platform/definitions/protected-services.ts';
+import { deviceOf, hasBeenDeployed, isMovingIn, protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
 import { isAbsent, isOnline, nameOf, type Parts } from './sets/parts.ts';
@@ -42,8 +42,16 @@ function unlessManaged({ platform, isOpenToManagers }: Parts, service: string, b
   return isManaged ? [] : [{ kind: 'admin', action: `open the files of ${app}`, excludesManagers: true }];
 }
 
-function reading(parts: Parts, service: string, { principal }: PolicyContext): readonly Touch[] {
-  return [volumesOf(service, 'export'), ...unlessManaged(parts, service, principal)];
+/** A volume holds an app's writable files and whatever the app has saved of its values, so their rule applies too. */
+function exporting(parts: Parts, service: string, { principal }: PolicyContext): readonly Touch[] {
+  const app = serviceOfSet(service);
+  const unknown: Touch = { kind: 'admin', action: `read the volumes of ${app} while this node starts its services` };
+  const ofValues = parts.checkReading?.(app, principal) ?? (hasBeenDeployed(parts.platform, app) ? [unknown] : []);
+  return [volumesOf(service, 'export'), ...ofValues];
+}
+
+function reading(parts: Parts, service: string, context: PolicyContext): readonly Touch[] {
+  return [...exporting(parts, service, context), ...unlessManaged(parts, service, context.principal)];
 }
 
 /** No snapshot can undo a write to a local volume, so a manager may write none. */
@@ -63,30 +71,32 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
   const named =
     (verb: Verb) =>
     ({ volume }: { readonly volume: string }): readonly Touch[] => [volumesOf(serviceOf(parts, volume), verb)];
-  const unlessBackup = async (touch: Touch, { from }: PolicyContext): Promise<readonly Touch[]> =>
-    (await isFromBackupRunner(platform, from)) ? [] : [touch];
+  const unlessBackup = async (touches: Touch | readonly Touch[], { from }: PolicyContext): Promise<readonly Touch[]> =>
+    (await isFromBackupRunner(platform, from)) ? [] : [touches].flat();
   return {
     'volumes.checkpoint': named('export'),
     'volumes.take-snapshot': named('take a snapshot of'),
     'volumes.fingerprint': named('export'),
-    'volumes.export': named('export'),
+    'volumes.export': ({ volume }, context) => exporting(parts, serviceOf(parts, volume), context),
     'volumes.files': ({ volume }, context) => reading(parts, serviceOf(parts, volume), context),
     'volumes.read-file': ({ volume }, context) => reading(parts, serviceOf(parts, volume), context),
     'volumes.write-file': ({ volume }, context) =>
       writing(parts, lookUp(parts, volume) ?? { service: serviceOf(parts, volume), names: [] }, context),
-    'volumes.read-files': named('export'),
+    'volumes.read-files': ({ volume }, context) => exporting(parts, serviceOf(parts, volume), context),
     'volumes.files-here': ({ service }, context) => reading(parts, service, context),
     'volumes.read-here': ({ service }, context) => reading(parts, service, context),
     'volumes.read-snapshot-here': ({ service }, context) => reading(parts, service, context),
     'volumes.write-here': ({ service, name }, context) => writing(parts, { service, names: [name] }, context),
-    'volumes.read-files-here': ({ service }) => [volumesOf(service, 'export')],
+    'volumes.read-files-here': ({ service }, context) => exporting(parts, service, context),
     'volumes.move': ({ volume }) => {
       const service = serviceOf(parts, volume);
       const moved = new Set([service, ...(parts.plans.get(service)?.group?.apps ?? [])]);
       return Array.from(moved, (name) => volumesOf(name, 'move'));
     },
-    'volumes.claim-folders': ({ service }, { principal }) =>
-      isMovingIn(platform, service, principal) ? [] : [volumesOf(service, 'replace'), volumesOf(service, 'export')],
+    'volumes.claim-folders': ({ service }, context) =>
+      isMovingIn(platform, service, context.principal)
+        ? []
+        : [volumesOf(service, 'replace'), ...exporting(parts, service, context)],
     'volumes.restore': named('replace'),
     'volumes.import': (input, { principal }) =>
       isMovingIn(platform, serviceOf(parts, input.volume), principal) ? [] : named('replace')(input),
@@ -115,7 +125,7 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
     },
     'volumes.take-over': ({ service, isHolderOff }) => [isHolderOff === true ? TAKEOVER : volumesOf(service, 'move')],
     'volumes.fingerprint-here': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
-    'volumes.pack': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
+    'volumes.pack': ({ service }, context) => unlessBackup(exporting(parts, service, context), context),
     'volumes.unpack': ({ service }, context) =>
       isMovingIn(platform, service, context.principal) ? [] : unlessBackup(volumesOf(service, 'replace'), context),
     'volumes.unpack-all': ({ service, takesOver }, context) =>

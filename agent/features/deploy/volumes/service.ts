@@ -372,6 +372,9 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
       provideTieCheck: (check) => {
         parts.checkTie = check;
       },
+      provideReadingCheck: (check) => {
+        parts.checkReading = check;
+      },
       provideManagerCheck: (check) => {
         parts.isOpenToManagers = check;
       },

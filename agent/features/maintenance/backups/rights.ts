@@ -20,6 +20,8 @@ interface Parts {
   readonly serviceKeys: () => readonly string[];
 }
 
+type Source = { readonly service: string } | { readonly node: string };
+
 const HOST_PATHS: Touch = { kind: 'admin', action: "read an app's host paths, except by an approved schedule" };
 
 export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: Parts): Touches<'backups'> {
@@ -47,19 +49,29 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     const schedule = registry.schedules().find((each) => each.path === path);
     return ofBackup(schedule && registry.find(schedule), 'start');
   };
+  const ofValues = async (service: string, { principal }: PolicyContext): Promise<readonly Touch[]> =>
+    (await platform.use('services')).volumeTouches(serviceOfSet(service), principal);
   /**
    * Returns what reading a path in a backup touches. A removed app needs an admin, because it may have been protected.
    * The empty path shows only the names of volumes and host paths.
    */
-  const ofPath = async ({ path: typed }: { readonly path: string }): Promise<readonly Touch[]> => {
+  const ofPath = async (
+    { path: typed }: { readonly path: string },
+    context: PolicyContext,
+  ): Promise<readonly Touch[]> => {
     const path = (await import('./browse/browse.ts')).normalPath(typed);
     const [name = ''] = path.split('/');
     if (path === '') return [];
-    if (serviceKeys().includes(name)) return [{ kind: 'app', name, action: 'read its backup' }];
+    if (serviceKeys().includes(name))
+      return [{ kind: 'app', name, action: 'read its backup' }, ...(await ofValues(name, context))];
     return [{ kind: 'admin', action: 'read the backup of a host path or of a removed app' }];
   };
-  const ofSource = (source: { readonly service: string } | { readonly node: string }): Touch =>
+  const ofSource = (source: Source): Touch =>
     'node' in source ? HOST_PATHS : { kind: 'app', name: source.service, action: 'export its volumes' };
+  const ofContents = async (sources: readonly Source[], context: PolicyContext): Promise<readonly Touch[]> => {
+    const services = sources.flatMap((source) => ('node' in source ? [] : source.service));
+    return [...sources.map(ofSource), ...(await Array.fromAsync(services, (each) => ofValues(each, context))).flat()];
+  };
   /**
    * Requires the right unless the calling node runs an approved schedule. The node with the data cannot distinguish
    * another node's scheduled run from a user of that node's socket.
@@ -70,6 +82,8 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
     const isApproved = touch === HOST_PATHS ? policy.mayReadHostPaths(from) : policy.runsSchedule(from);
     return isApproved ? [] : [touch];
   };
+  const ofContentsHere = async (sources: readonly Source[], context: PolicyContext): Promise<readonly Touch[]> =>
+    (await Array.fromAsync(await ofContents(sources, context), (touch) => unlessScheduled(touch, context))).flat();
   return {
     'backups.may-browse': ofPath,
     'backups.files': ofPath,
@@ -99,11 +113,18 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
       // Ending a schedule waits for approval.
       return backup?.schedule === null ? ofBackup(backup, 'forget') : [];
     },
-    'backups.restic': ({ job }) => ('source' in job ? [ofSource(job.source)] : []),
-    'backups.restic-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
-    'backups.watch': ({ sources }) => sources.map(({ source }) => ofSource(source)),
-    'backups.watch-here': async ({ sources }, context) =>
-      (await Array.fromAsync(sources, ({ source }) => unlessScheduled(ofSource(source), context))).flat(),
+    'backups.restic': ({ job }, context) => ofContents('source' in job ? [job.source] : [], context),
+    'backups.restic-here': ({ source }, context) => ofContentsHere([source], context),
+    'backups.watch': ({ sources }, context) =>
+      ofContents(
+        sources.map(({ source }) => source),
+        context,
+      ),
+    'backups.watch-here': ({ sources }, context) =>
+      ofContentsHere(
+        sources.map(({ source }) => source),
+        context,
+      ),
     'backups.measure-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
     'backups.state': (_, { principal }) => stateTouches(platform, principal),
     'backups.blob': async (blob, { principal }) =>

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Encryption } from '#agent/features/deploy/services/cluster/encryption.ts';
+import { Library } from '#agent/features/deploy/images/library.ts';
+import { Guests } from '#agent/features/deploy/services/guests/guests.ts';
 import { StoredDataKeys } from '#agent/features/security/secrets/data-keys.ts';
 import { IMAGE } from '../app.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -47,7 +49,121 @@ async function patched(prototype: object, members: object, work: () => Promise<u
   await work().finally(() => Object.defineProperties(prototype, before));
 }
 
+/** Returns the texts of the files that `work` puts into the object store. */
+async function uploadedBy(work: () => Promise<unknown>): Promise<string> {
+  const { putFiles } = Library.prototype;
+  const texts: string[] = [];
+  const recording = {
+    putFiles(files, dryRun) {
+      if (!dryRun) texts.push(...files.map(({ content }) => atob(content ?? '')));
+      return putFiles.call(this, files, dryRun);
+    },
+  };
+  await patched(Library.prototype, recording, work);
+  assert(texts.length > 0);
+  return texts.join();
+}
+
+const holdsKey = async (machine) => {
+  const keys = await keysOn(machine);
+  return inFeature(machine, 'services', async ({ use }) => {
+    const { dataKeys } = await use('secrets');
+    return keys.some((key) => dataKeys.get(key) !== undefined);
+  });
+};
+
+/** Deploys a target without a key, and returns the app's view afterwards. */
+async function changeWithoutKey(world: World, machine, target: object) {
+  const { id } = await machine.apiWithoutKey('services.deploy', { name: 'shares', target });
+  const isDone = async () => (await machine.api('services.deployment', { name: 'shares', id })).phase === 'done';
+  assert(await world.until(isDone), JSON.stringify(target));
+  return (await world.machines[0].api('services.list'))[0];
+}
+
 export const scenarios: Record<string, Scenario> = {
+  async 'a node that keeps no key changes an unprotected app without borrowing its key'(world) {
+    const owner = await Owner.setUp(world, 4, 0);
+    const [a, , , d] = world.machines;
+    const change = (target) => changeWithoutKey(world, d, target);
+    await up(world, project('a', { environment: { USER: 'earlier' } }));
+    await up(world, project('a'));
+    for (const kind of ['stop', 'start', 'restart']) await change({ kind });
+    assert.equal((await change({ kind: 'rollback' })).spec.containers.web.environment.USER, 'earlier');
+    await up(world, project('a'));
+    const [before] = await a.api('services.list');
+    await owner.pushImage(IMAGE, 'newer');
+    assert.notEqual(
+      (await change({ kind: 'update' })).spec.containers.web.pin.digest,
+      before.spec.containers.web.pin.digest,
+    );
+    await change({ kind: 'place', node: 'b' });
+    assert(await runsOn(world, world.machines[1]));
+    assert.deepEqual(await d.apiWithoutKey('services.catalog-updates'), []);
+    await d.apiWithoutKey('services.delegate-updates', { name: 'shares', dryRun: true });
+
+    await world.must('service update shares --env SET=quince-four');
+    const own = { kind: 'compose', source: { files: project('a', { command: ['serve', 'own'] }) } };
+    await assert.rejects(d.apiWithoutKey('services.plan', { name: 'shares', target: own }), /only an admin may/);
+    assert.equal(await holdsKey(d), false);
+  },
+
+  async "a node that keeps no key shows a catalogue's update, and needs an approval to install it"(world) {
+    await Owner.setUp(world, 4, 0);
+    const d = world.machines[3];
+    const { 'compose.yaml': compose, ...files } = project('a');
+    const lines = Object.entries(JSON.parse(compose)).map(([key, value]) => `${key}: ${JSON.stringify(value)}\n`);
+    await up(world, { ...files, 'compose.yaml': `${lines.join('')}x-catalog: {app: store/shares, base: ''}\n` });
+    const images = { web: `${IMAGE}-next` };
+    const update = { compose, variables: {}, images, changesSettings: false, kept: [] };
+    for (const machine of world.machines)
+      await inFeature(machine, 'catalog', async ({ use }) => {
+        await use('catalog');
+        (await use('services')).provideCatalogUpdates(async () => update);
+      });
+    assert.deepEqual((await d.apiWithoutKey('services.catalog-updates'))[0].images, images);
+    const plan = d.apiWithoutKey('services.plan', { name: 'shares', target: { kind: 'update' } });
+    await assert.rejects(plan, ({ lacking }) => /private files of shares/.test(lacking.rights[0].action));
+    assert.equal(await holdsKey(d), false);
+  },
+
+  async 'a confirmed node continues a pinned app after all voters have died'(world) {
+    await Owner.setUp(world, 4, 0);
+    const [a, b, c, d] = world.machines;
+    await world.must('node confirm d');
+    await up(world, project('a'));
+    world.faults.begin(world.machines);
+    for (const machine of [a, b, c]) machine.powerCut();
+    await sleep(40_000);
+    const { id } = JSON.parse(await world.must('voters repair --dry-run --json', d));
+    await world.must(`voters repair --confirm ${id}`, d);
+    await sleep(10_000);
+    assert.equal((await d.api('services.list'))[0].spec.containers.web.environment.USER, PLANTED.variable);
+  },
+
+  async 'app run uploads the files of an inactive service encrypted'(world) {
+    await Owner.setUp(world, 1, 0);
+    const tools = { image: IMAGE, profiles: ['tools'], volumes: ['./app.conf:/app.conf:ro'] };
+    const files = project('a');
+    const compose = JSON.parse(files['compose.yaml']);
+    await up(world, {
+      ...files,
+      'compose.yaml': JSON.stringify({ ...compose, services: { ...compose.services, tools } }),
+    });
+    const { prepare } = Guests.prototype;
+    let mounted;
+    const recording = {
+      async prepare(...input) {
+        const guest = await prepare.apply(this, input);
+        const { containers, bundles } = guest.workload.group;
+        mounted = bundles[containers.tools.spec.mounts[0].source];
+        return guest;
+      },
+    };
+    const run = () => patched(Guests.prototype, recording, () => world.robonet('app run shares tools -- true'));
+    assert.doesNotMatch(await uploadedBy(run), /quince/);
+    assert.equal(atob(mounted[0].content), PLANTED.file);
+  },
+
   async 'a node that keeps no key reveals no value, and still requests changes of a protected app'(world) {
     await Owner.setUp(world, 4, 0);
     const [a, b, c, d] = world.machines;
@@ -81,7 +197,10 @@ export const scenarios: Record<string, Scenario> = {
     await inFeature(d, 'services', ({ store }) =>
       store.onChange('trusted/definitions/', () => stored.push(store.local.get('trusted/definitions/shares'))),
     );
-    await world.must(`backup restore shares --from ${BACKUP} --yes`, d);
+    assert.doesNotMatch(
+      await uploadedBy(() => world.must(`backup restore shares --from ${BACKUP} --yes`, d)),
+      /quince/,
+    );
     assert(await runsOn(world, a));
     assert.match(JSON.stringify(stored), /sealed/);
     assert.doesNotMatch(JSON.stringify(stored), /quince/);

@@ -58,13 +58,15 @@ export class Drills {
 
   /** Runs a drill on an online node with Podman. Prefers the app's own node, which has the app's images and secrets. */
   async run(request: Request, { principal, body, signal }: ApiContext): Promise<Result> {
-    const { platform, records } = this.#parts;
+    const { platform, records, encryption } = this.#parts;
     const { name } = request;
     const able = platform.members
       .online()
       .filter(({ capabilities }) => capabilities?.skills.includes(CONTAINERS_SKILL));
     const node =
-      able.find(({ aid }) => records.placementOf(name).replicas.some((each) => each.node === aid)) ?? able[0];
+      able.find(({ aid }) => records.placementOf(name).replicas.some((each) => each.node === aid)) ??
+      able.find(({ aid }) => encryption.isReader(name, aid)) ??
+      able[0];
     if (node === undefined) return { ok: false, text: 'no online node runs containers' };
     const [result] = await Array.fromAsync(
       platform.as(principal).streams.open(node.aid, 'services.drill-here', request, { signal, upload: body }),

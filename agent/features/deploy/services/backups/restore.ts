@@ -1,11 +1,13 @@
 /** Restores a service from the command line: its files, its data, and then a deployment. */
 import { Readable } from 'node:stream';
-import type { DeploymentView } from '../public/deployment.ts';
+import { text } from 'node:stream/consumers';
+import type { DeploymentView, Target } from '../public/deployment.ts';
 import { describePrivileges, describeNodes } from '../public/containers.ts';
 import { dataPathsOf, describeFill } from '../public/host-data.ts';
 import { definitionWrite } from '../public/restored-writes.ts';
 import { appSource, type AppSource } from '../public/source.ts';
 import { serviceName, type ServiceSpec } from '../public/spec.ts';
+import { newUploadKey, uploadFiles } from '../public/uploads.ts';
 import { isPrivileged } from '../public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep, StateItem } from '#agent/platform/contract/backup.ts';
@@ -19,6 +21,8 @@ import { SECOND } from '#core/time/time.ts';
 import { followDeployment } from '../public/follow-deployment.ts';
 
 const UNPLACED_MS_MAX = 60_000;
+
+type Deployed = Omit<Extract<Target, { kind: 'spec' }>, 'kind'>;
 
 export async function planService(item: StateItem<SavedService>, restore: Restore): Promise<RestoreStep> {
   const { api, copy, read } = restore;
@@ -66,11 +70,15 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
     notes: [...notes, ...(volumes.notes ?? []), ...(overrides?.notes ?? [])],
     writes: replicaCounts.map((count) => definitionWrite(name, { ...deployed, on: identities, replicas: count })),
     apply: async () => {
-      for (const body of bundles) await api.call('images.put-files', {}, { body });
+      const key = newUploadKey();
+      const uploads = {
+        key,
+        digests: await Array.fromAsync(bundles, async (body) => uploadFiles(api, await text(body), key)),
+      };
       await volumes.apply();
       const pinned = await withCurrentPins(deployed, restore);
-      if (archives.size > 0) await fillHostPaths(name, pinned, node, archives, restore);
-      started = await deploy(name, pinned, source, restore);
+      if (archives.size > 0) await fillHostPaths(name, { spec: pinned, uploads }, node, archives, restore);
+      started = await deploy(name, { spec: pinned, source, uploads }, restore);
       if (overrides === undefined) return;
       await follow(started, restore);
       await overrides.apply();
@@ -159,13 +167,13 @@ async function withCurrentPins(spec: ServiceSpec, { api }: Restore): Promise<Ser
  */
 async function fillHostPaths(
   name: string,
-  spec: ServiceSpec,
+  { spec, uploads }: Deployed,
   node: string,
   archives: ReadonlyMap<string, AsyncIterable<Uint8Array>>,
-  { api, approve, report, checkKeptPath }: Restore,
+  restore: Restore,
 ): Promise<void> {
-  const ifRevision = (await api.call('services.list', {})).find((each) => each.name === name)?.revision ?? 0;
-  await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision }));
+  const { api, report, checkKeptPath } = restore;
+  await deploy(name, { spec: { ...spec, replicas: 0 }, uploads }, restore);
   try {
     for (const [path, body] of archives) {
       const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
@@ -179,13 +187,9 @@ async function fillHostPaths(
   }
 }
 
-async function deploy(
-  name: string,
-  spec: ServiceSpec,
-  source: AppSource | undefined,
-  restore: Restore,
-): Promise<DeploymentView> {
-  const body = Readable.from([Buffer.from(JSON.stringify({ kind: 'spec', spec, source }))]);
+async function deploy(name: string, target: Deployed, restore: Restore): Promise<DeploymentView> {
+  const { spec } = target;
+  const body = Readable.from([Buffer.from(JSON.stringify({ kind: 'spec', ...target }))]);
   const started = await restore.api.call('services.deploy', { name, skipPlacement: spec.mode === 'global' }, { body });
   await follow(started, restore, 'committed');
   return started;

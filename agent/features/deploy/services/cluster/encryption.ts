@@ -115,11 +115,18 @@ export class Encryption {
     }
     // Stopping an app needs no key.
     if (stored !== undefined && isSameButForScale(stored, spec)) return spec;
-    for (const aid of this.#otherReaders(sealed.key)) {
-      const version = await this.#platform.rpc
-        .call(aid, 'services.version-of', { name, spec }, CALL)
-        .catch(ignoreFault);
-      if (version !== undefined) return { ...spec, sealed: { ...sealed, version } };
+    const { rpc } = this.#platform;
+    const version = await this.askReader(name, sealed.key, (aid) =>
+      rpc.call(aid, 'services.version-of', { name, spec }, CALL),
+    );
+    return { ...spec, sealed: { ...sealed, version } };
+  }
+
+  /** Returns the first response of the other nodes that have this key of the app. Throws if none gives one. */
+  async askReader<Response>(name: string, key: string, ask: (aid: string) => Promise<Response>): Promise<Response> {
+    for (const aid of this.#otherReaders(key)) {
+      const response = await ask(aid).catch(ignoreFault);
+      if (response !== undefined) return response;
     }
     throw this.keyFault(name);
   }
@@ -178,7 +185,7 @@ export class Encryption {
     const platform = this.#platform;
     await this.ensureKey(name, spec);
     if (from !== name) await this.#copyFiles(from, name);
-    // A restore or a program uploads files unencrypted. Their earlier encrypted copy may be deleted, or have a lost key.
+    // A program may upload files unencrypted. Their earlier encrypted copy may be deleted, or have a lost key.
     const digests = bundlesOf(spec);
     const missing = digests.length === 0 ? [] : await platform.api.call('images.missing', { digests });
     for (const digest of digests.filter((each) => !missing.includes(each))) {

@@ -211,14 +211,6 @@ test("an admin reads an app's log unchanged, and others read it without the app'
   for (const api of [b.client, user]) expect(await logOf(api)).toEqual(['at *** in ***, *** says ***, login ***']);
 });
 
-test('a plan warns of a writable file with a password only if the app will not be protected', async () => {
-  const target = compose({ volumes: ['./keys.yaml:/keys.yaml'] }, { 'keys.yaml': 'api_key: file-5512' });
-  const planOf = async (api) => JSON.stringify((await api.call('services.plan', { name: 'writable', target })).effects);
-  expect(await planOf(b.client)).toContain('keys.yaml seems to hold a password');
-  const admin = b.platform('services').as(await (await addOperator(mesh, 'keeper', 'admin')).signedOn(1)).api;
-  expect(await planOf(admin)).not.toContain('seems to hold a password');
-});
-
 test('an edit of an app with .env, a host path and an outside file asks only for a new grant', async () => {
   const folder = join(mesh.folder, 'projects', 'clock');
   mkdirSync(folder, { recursive: true });

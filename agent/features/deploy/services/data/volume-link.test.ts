@@ -9,6 +9,7 @@ test('the version that replaces a failed update gets the volumes that the update
     onChange: vi.fn(),
     provideTieCheck: vi.fn(),
     provideManagerCheck: vi.fn(),
+    provideReadingCheck: vi.fn(),
     holderOf: () => holder,
   };
   const updated = { spec: { volumes: { data: {} } } };

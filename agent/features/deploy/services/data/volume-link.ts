@@ -1,5 +1,6 @@
 /** Connects services to the volumes feature, which starts only once a service has volumes. */
 import type {
+  ReadingCheck,
   TieCheck,
   VolumePlan,
   Volumes,
@@ -30,11 +31,13 @@ export class VolumeLink {
   readonly #records: Records;
   readonly #former: FormerVolumes;
   readonly #checkTie: TieCheck;
+  readonly #checkReading: ReadingCheck;
   #volumes: Volumes | undefined;
   #onChange: (() => void) | undefined;
 
-  constructor(platform: Platform, records: Records, checkTie: TieCheck) {
+  constructor(platform: Platform, records: Records, checkTie: TieCheck, checkReading: ReadingCheck) {
     this.#checkTie = checkTie;
+    this.#checkReading = checkReading;
     this.#platform = platform;
     this.#records = records;
     this.#former = new FormerVolumes(platform);
@@ -200,6 +203,7 @@ export class VolumeLink {
     if (volumes === this.#volumes) return volumes;
     this.#volumes = volumes;
     volumes.provideTieCheck(this.#checkTie);
+    volumes.provideReadingCheck(this.#checkReading);
     volumes.provideManagerCheck((app) => isOpenToManagers(this.#platform, this.#records, app));
     volumes.onChange(() => this.#onChange?.());
     this.#onChange?.();

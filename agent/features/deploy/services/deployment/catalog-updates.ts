@@ -19,13 +19,9 @@ export const CATALOG_FILE = 'compose.yaml';
 const files = new WeakMap<SourceReference, ReturnType<SourceTree['read']>>();
 
 /** Returns the app's Compose file if the app follows a catalogue, and otherwise undefined. */
-export async function followingFile(
-  { platform, records, encryption }: Parts,
-  name: string,
-): Promise<string | undefined> {
+async function followingFile({ platform, records }: Parts, name: string): Promise<string | undefined> {
   const reference = records.sourceOf(name);
   if (reference === undefined) return undefined;
-  if (!files.has(reference)) await encryption.borrow(name);
   const file =
     files.get(reference) ?? new SourceTree((await loadSource(platform, reference.digest)).source).read(CATALOG_FILE);
   files.set(reference, file);
@@ -41,6 +37,32 @@ export async function catalogUpdateOf(parts: Parts, name: string): Promise<Catal
   return parts.catalogUpdates(name, compose);
 }
 
+/** What a catalogue would change in an app, without any of the app's values. */
+type Offer = Pick<CatalogUpdate, 'images' | 'changesSettings'>;
+
+export const hasChanges = ({ images, changesSettings }: Offer): boolean =>
+  changesSettings || Object.keys(images).length > 0;
+
+/** Returns null if the app follows no catalogue. Call this on a node that has the app's key. */
+export async function catalogOfferHere(parts: Parts, name: string): Promise<Offer | null> {
+  if ((await followingFile(parts, name)) === undefined) return null;
+  const { images = {}, changesSettings = false } = (await catalogUpdateOf(parts, name)) ?? {};
+  return { images, changesSettings };
+}
+
+/** Like `catalogOfferHere`, but a node without the app's key asks one that has it. */
+export function catalogOfferOf(parts: Parts, name: string): Promise<Offer | null> {
+  const { platform, records, encryption } = parts;
+  const [key] = records.sealingOf(name).keys;
+  if (key === undefined || !encryption.lacksKey(name)) return catalogOfferHere(parts, name);
+  return encryption.askReader(name, key, (aid) => platform.rpc.call(aid, 'services.catalog-offer', { name }));
+}
+
+export async function followsCatalog(parts: Parts, name: string): Promise<boolean> {
+  if (parts.encryption.lacksKey(name)) return (await catalogOfferOf(parts, name)) !== null;
+  return (await followingFile(parts, name)) !== undefined;
+}
+
 export async function listCatalogUpdates(
   parts: Parts,
   only?: string,
@@ -48,7 +70,7 @@ export async function listCatalogUpdates(
   const found = [];
   for (const { key: name, value } of parts.records.all().filter(({ key }) => key === (only ?? key))) {
     try {
-      const { images = {}, changesSettings = false } = (await catalogUpdateOf(parts, name)) ?? {};
+      const { images = {}, changesSettings = false } = (await catalogOfferOf(parts, name)) ?? {};
       const delegation = parts.permissions.delegations.activeOf(name);
       const covered = Object.entries(images).map(([key, image]) =>
         coversImage(delegation, value.spec.containers?.[key]?.image, image),

@@ -81,7 +81,7 @@ function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): T
 
 /** Translates a source after making private each password in its Compose files and in its mounted files. */
 function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
-  const { name, current, by, parts } = draft;
+  const { name, current } = draft;
   const plain = translate(draft, source, volumes);
   const reread = (changed: AppSource, names: readonly string[]): Translation => {
     const { tree, project, app } = readSource(name, changed, volumes.names, portsInUse(draft));
@@ -93,17 +93,9 @@ function translatePrivately(draft: Draft, source: AppSource, volumes: ExistingVo
   };
   const moved = withPrivatePasswords(source, plain.project);
   const withVariables = moved === undefined ? plain : reread(moved.source, moved.names);
-  const { fitting: files, writable } = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
+  const files = filesWithPasswords(withVariables.tree, withVariables.project, withVariables.app);
   const privateFiles = [...(source.privateFiles ?? []), ...files];
   const result = files.length === 0 ? withVariables : reread({ ...withVariables.source, privateFiles }, files);
-
-  // Files are stored encrypted, but a writable one is also in a volume.
-  const hasProtectedVolumes =
-    parts.permissions.protects(name, result.app.spec, by) || result.app.privateValues.size > 0;
-  for (const file of hasProtectedVolumes ? [] : writable) {
-    const text = `${file} seems to hold a password. It is writable, so it is kept in a volume, which every node may read because ${name} is not protected. Mount it with :ro, or move the password to .env.`;
-    draft.effects.push({ kind: 'source', level: 'notice', subject: name, text });
-  }
 
   const names = [...(moved?.names ?? []), ...files];
   const becomesProtected = result.app.privateValues.size > 0 && current?.secrets[PRIVATE_VALUES] === undefined;

@@ -7,7 +7,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/cont
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
+import { catalogUpdateOf, followsCatalog } from './catalog-updates.ts';
 import type { Delegation } from '../records/delegations.ts';
 import { existingVolumes, withoutSnapshots } from './data-effects.ts';
 import { hasVolumes } from '../data/volume-link.ts';
@@ -53,7 +53,7 @@ async function delegationFor(parts: Parts, name: string, { containers = {} }: Se
     node: members.self().aid,
     witnesses: witnesses.map(({ aid }) => aid).sort(),
     pushed: [...new Set(pushed.map(({ image }) => image))],
-    ...((await followingFile(parts, name)) !== undefined && { followsCatalog: true }),
+    ...((await followsCatalog(parts, name)) && { followsCatalog: true }),
     isActive: true,
   };
 }

@@ -3,7 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
 import { fileTouches, knownVersions, mayReadSource, mayReadValues, unreadableOrigin } from '../cluster/value-access.ts';
+import { versionsWithForeignFiles } from '../cluster/volume-access.ts';
 import { bundlesOf } from '../public/containers.ts';
+import type { Target } from '../public/deployment.ts';
 import { refused } from '../public/errors.ts';
 import { HIDDEN, versionOfHidden } from '../public/hidden-values.ts';
 import { isSameButForScale } from '../public/sealed-spec.ts';
@@ -14,6 +16,13 @@ import { privateFilesOf } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
 
 const check = ({ parts, by }: Draft, touches: readonly Touch[]): void => parts.platform.policy.check(by, touches);
+
+/** Refuses a change for which this node lacks the app's key. The refusal names the right that lets it borrow the key. */
+export function requireKey(draft: Draft): never {
+  const { parts, name, by } = draft;
+  check(draft, [privateFilesOf(parts.platform, name, by)]);
+  throw parts.encryption.keyFault(name);
+}
 
 /** The fields that decide what receives an app's values. */
 function programOf({ containers, command, healthCommand, env, nodeEnv, schedules, sealed }: ServiceSpec): string {
@@ -33,7 +42,7 @@ function resolved(
   given: ServiceSpec,
   known: readonly ServiceSpec[],
 ): { readonly spec: ServiceSpec; readonly origins: readonly ServiceSpec[] } {
-  const { parts, name, by } = draft;
+  const { parts, name } = draft;
   const unknown = (): Error =>
     refused(`the definition of ${name} has ${HIDDEN} in place of a value`, 'Read it again as an admin.');
   if (given.sealed !== undefined) {
@@ -56,10 +65,7 @@ function resolved(
     return { spec, origins: [...origins] };
   }
   // Without the key, this node can keep the values of a version only all together. A permit lets it borrow the key.
-  if (origins.size > 1 || !isDeepStrictEqual(valuesOf(spec), valuesOf(encrypted))) {
-    check(draft, [privateFilesOf(parts.platform, name, by)]);
-    throw parts.encryption.keyFault(name);
-  }
+  if (origins.size > 1 || !isDeepStrictEqual(valuesOf(spec), valuesOf(encrypted))) requireKey(draft);
   return { spec: { ...spec, sealed: encrypted.sealed }, origins: [encrypted] };
 }
 
@@ -95,7 +101,21 @@ export function noteKeptVariables(draft: Draft, file: ServiceSpec, merged: Servi
   const keepsSome = valuesOf(merged)
     .entries()
     .some(([place, value]) => own.get(place) !== value);
-  if (keepsSome) noteKept(draft, knownVersions(draft.parts, draft.name).slice(0, 1));
+  if (!keepsSome) return;
+  const origins = knownVersions(draft.parts, draft.name).slice(0, 1);
+  // Without the key, the kept variables would get `(hidden)` as their values.
+  if (origins.some(({ sealed }) => sealed !== undefined)) requireKey(draft);
+  noteKept(draft, origins);
+}
+
+/** Notes whether a new program gets a volume that holds somebody else's files. */
+export function noteKeptVolumes(draft: Draft, { kind }: Target, spec: ServiceSpec): void {
+  const { parts, name, by } = draft;
+  const choosesProgram = kind === 'compose' || kind === 'edit' || kind === 'spec';
+  // A protected app needs an approval for every change, and for reading its volumes.
+  if (!choosesProgram || parts.permissions.isProtected(name)) return;
+  if (knownVersions(parts, name).some((each) => programOf(each) === programOf(spec))) return;
+  noteKept(draft, versionsWithForeignFiles(parts, name, by, Object.keys(spec.volumes ?? {})));
 }
 
 /** Notes whether stored values go to a new image that was pushed without an admin's key. */

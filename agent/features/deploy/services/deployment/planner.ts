@@ -14,7 +14,7 @@ import type { Applied } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import { definitionFor, hiddenInPlan } from '../cluster/value-access.ts';
-import { noteUntrustedImages } from './kept-values.ts';
+import { noteKeptVolumes, noteUntrustedImages } from './kept-values.ts';
 import type { Registry } from './registry.ts';
 import { changedValues } from './changed-values.ts';
 import { dataEffects, windowEffects } from './data-effects.ts';
@@ -86,6 +86,7 @@ async function planRequest(
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
   await noteUntrustedImages(draft, wanted);
   await parts.volumes.connect(wanted);
+  noteKeptVolumes(draft, target, wanted);
   const { by, current, newSecret, unreadableOrigin } = draft;
   const pendingSecret = newSecret?.name;
   const request = {

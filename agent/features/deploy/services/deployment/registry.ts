@@ -46,7 +46,7 @@ import {
   UNPLACED,
 } from '../records/records.ts';
 import { isUnversioned, type Overrides, withSettingsOf } from '../records/overrides.ts';
-import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
+import { isPrivileged, isSameButForRestart, rolledBack, versionOf } from '../public/versions.ts';
 import type { Succession } from './draft.ts';
 import { confirmUpdate } from './delegate-updates.ts';
 import { endingOf, fallbackOf, removedVersion } from './removed-version.ts';
@@ -249,7 +249,7 @@ export class Registry {
       const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary, others);
       return { applied: { ...applied, request: pending.request }, spec, effects };
     }
-    const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
+    const isSameProgram = before !== undefined && isSameButForRestart(before, spec);
     const mayChangeData = !isSameProgram || restore !== undefined;
     if (mayChangeData && !dryRun) await this.#parts.volumes.keepUndoPoint(name, spec, by);
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);

@@ -14,7 +14,7 @@ import { rolledBack, versionOf } from '../public/versions.ts';
 import { advise, inTerminal } from '#core/errors/advice.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { CATALOG_FILE, catalogUpdateOf, withCatalogImages } from './catalog-updates.ts';
+import { CATALOG_FILE, catalogOfferOf, catalogUpdateOf, hasChanges, withCatalogImages } from './catalog-updates.ts';
 import {
   isLost,
   loadSource,
@@ -24,9 +24,10 @@ import {
   wholeSource,
 } from '../records/stored-source.ts';
 import type { Draft } from './draft.ts';
+import { planUploads } from './encryption-steps.ts';
 import { withRestartForFailover } from './failover-restart.ts';
 import { lastAppliedOf, withKeptSettings } from './kept-settings.ts';
-import { requireReadableSource, noteKeptVariables, withKeptValues } from './kept-values.ts';
+import { requireKey, requireReadableSource, noteKeptVariables, withKeptValues } from './kept-values.ts';
 import { withConversions, withImageVolumes } from './image-volumes.ts';
 import { movedTag, planImages } from './images.ts';
 import {
@@ -73,6 +74,7 @@ async function specOf(draft: Draft, target: Target): Promise<ServiceSpec> {
         ? await withKeptSettings(draft, { spec: given, isUnpublished: false }, () => lastAppliedOf(draft))
         : given;
       noteKeptVariables(draft, given, spec);
+      planUploads(draft, target);
       if (source !== undefined) await (await import('./compose.ts')).attachSource(draft, source, spec);
       return { ...spec, containers: spec.containers && (await planImages(draft, spec.containers)) };
     }
@@ -160,9 +162,15 @@ async function catalogVersion(draft: Draft, spec: ServiceSpec, isUnattended: boo
   const { name, parts, effects } = draft;
   const notice = (text: string): undefined =>
     void effects.push({ kind: 'source', level: 'notice', subject: name, text });
-  const update = await catalogUpdateOf(parts, name).catch((error: unknown) =>
-    notice(`Only the present tags of ${name} were checked: ${messageOf(error)}.`),
-  );
+  const unchecked = (error: unknown): undefined =>
+    notice(`Only the present tags of ${name} were checked: ${messageOf(error)}.`);
+  if (parts.encryption.lacksKey(name)) {
+    // The update rewrites the stored Compose file. A permit lets this node borrow the key.
+    const offer = await catalogOfferOf(parts, name).catch(unchecked);
+    if (offer != null && hasChanges(offer)) requireKey(draft);
+    return spec;
+  }
+  const update = await catalogUpdateOf(parts, name).catch(unchecked);
   if (update === undefined) return spec;
   for (const field of update.kept) notice(`The catalogue has changed ${field}. Your value stays.`);
   if (!update.changesSettings) return { ...spec, containers: withCatalogImages(draft, spec.containers ?? {}, update) };
@@ -205,7 +213,8 @@ async function updated(
       advise`Run ${startApp(name)}.`,
     );
   // A standing approval covers only images.
-  const next = pins === undefined ? withImageVolumes(draft, { ...spec, containers }) : { ...spec, containers };
+  const pinned = pins === undefined ? withImageVolumes(draft, { ...spec, containers }) : { ...spec, containers };
+  const next = await parts.encryption.withVersion(name, pinned, present);
   const isChanged = versionOf(next) !== versionOf(present);
   const wanted = { ...next, stopped: isChanged ? undefined : present.stopped };
   const { failed } = parts.records.placementOf(name);

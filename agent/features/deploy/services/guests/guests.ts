@@ -4,14 +4,18 @@ import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
 import type { GuestWorkload } from '#agent/platform/workloads/workloads.ts';
 import { inTerminal } from '#core/errors/advice.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { checkPushers } from '../deployment/container-definition.ts';
+import { bundlesIn } from '../public/containers.ts';
 import { refused } from '../public/errors.ts';
 import { approvalOf, type Guest, type GuestApproval } from '../public/guest.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { decryptUpload } from '../public/uploads.ts';
+import { mapRecord } from '../public/values.ts';
 import { withVariables } from '../records/node-selectors.ts';
 import type { Assignment } from '../records/records.ts';
 import { prepareGroup } from '../replicas/local-containers.ts';
@@ -58,7 +62,7 @@ export class Guests {
       ...present,
       spec: { ...present.spec, containers: { ...containers, [guest.name]: own } },
     });
-    const group = await prepareGroup(platform, assignment);
+    const group = withDecryptedFiles(await prepareGroup(platform, assignment), guest);
     const paths = await this.#furtherVolumes(present, guest);
     return { name: guest.name, twin, workload: { ...workloadOf(assignment, secrets), group, volumes: { paths } } };
   }
@@ -97,6 +101,15 @@ export class Guests {
     if (attached instanceof Wait) throw refused(`${guest.name} cannot start now: ${attached.detail}`, 'Try again.');
     return attached?.paths ?? {};
   }
+}
+
+function withDecryptedFiles(group: ContainerGroup, { spec, filesKey }: Guest): ContainerGroup {
+  if (filesKey === undefined) return group;
+  const uploaded = bundlesIn(spec);
+  const bundles = mapRecord(group.bundles, (files, digest) =>
+    uploaded.includes(digest) ? decryptUpload(files, filesKey) : files,
+  );
+  return { ...group, bundles };
 }
 
 /** Returns a container on the same networks, whose place in the app's firewall the guest takes. */

@@ -46,6 +46,10 @@ export const deployTarget = z.discriminatedUnion('kind', [
     kind: z.literal('spec'),
     spec: serviceSpec,
     source: appSource.optional().describe('stored with it'),
+    uploads: z
+      .strictObject({ key: z.base64url().max(64), digests: z.array(digestSchema) })
+      .optional()
+      .describe("for a restore: its files from `images.put-files`, encrypted with this key. They get the app's key"),
     isFromFile: z.boolean().optional().describe('keep the settings that commands have made'),
   }),
   z.strictObject({

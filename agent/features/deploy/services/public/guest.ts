@@ -14,6 +14,7 @@ import { serviceName } from './spec.ts';
 export const guest = z.strictObject({
   name: containerName,
   spec: containerSpec.extend({ pin: imagePin }).describe("a secret that it refers to must be one of the app's"),
+  filesKey: z.base64url().max(64).optional().describe('decrypts the files that it mounts; needs mesh version 4'),
   salt: z.string().max(64).describe('random, so that the digest in an approval reveals no password'),
 });
 export type Guest = z.infer<typeof guest>;

@@ -64,13 +64,25 @@ export function valuesOf(spec: ServiceSpec): ReadonlyMap<string, string> {
   return values;
 }
 
+/** Returns the digests of the writable files and folders of the project, each with the volume that gets them. */
+export function filesInVolumes({ containers = {} }: ServiceSpec): readonly { volume: string; digest: string }[] {
+  return Object.values(containers)
+    .flatMap(({ mounts = [] }) => mounts.filter((mount) => mount.type === 'volume'))
+    .flatMap(({ source: volume, files, ownerFiles }) =>
+      [files, ownerFiles].filter((digest) => digest !== undefined).map((digest) => ({ volume, digest })),
+    );
+}
+
+const fileDigestsOf = (spec: ServiceSpec): readonly string[] =>
+  [...new Set([...bundlesOf(spec), ...filesInVolumes(spec).map(({ digest }) => digest)])].sort();
+
 /** Whether the definition is that of an app, and has a literal value or a file. */
 export const hasValues = (spec: ServiceSpec): boolean =>
-  spec.containers !== undefined && valuesOf(spec).size + bundlesOf(spec).length > 0;
+  spec.containers !== undefined && valuesOf(spec).size + fileDigestsOf(spec).length > 0;
 
 export function haveSameValues(a: ServiceSpec, b: ServiceSpec): boolean {
   const contentOf = (spec: ServiceSpec): string =>
-    canonicalJson([Object.fromEntries(valuesOf(spec)), spec.sealed?.values ?? '', bundlesOf(spec).toSorted()]);
+    canonicalJson([Object.fromEntries(valuesOf(spec)), spec.sealed?.values ?? '', fileDigestsOf(spec)]);
   return contentOf(a) === contentOf(b);
 }
 

@@ -111,6 +111,12 @@ export function versionOf(spec: ServiceSpec): string {
   return version;
 }
 
+/** Whether two definitions have the same version, or only a restart separates them. Needs no key. */
+export function isSameButForRestart(a: ServiceSpec, b: ServiceSpec): boolean {
+  const withoutRestart = (spec: ServiceSpec): string => versionOf({ ...spec, sealed: undefined, generation: 0 });
+  return a.sealed?.values === b.sealed?.values && withoutRestart(a) === withoutRestart(b);
+}
+
 /** Whether the service has a grant, or a secret other than its own private values. */
 export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
   const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));

@@ -4,7 +4,7 @@ import type { ChangeAction } from '../public/schemas.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { haveSameValues } from '../public/values.ts';
-import { versionOf } from '../public/versions.ts';
+import { isSameButForRestart, versionOf } from '../public/versions.ts';
 import type { Plan } from '../placement/plan.ts';
 
 export interface Change {
@@ -63,7 +63,7 @@ export function withChange(
 /** Whether the next change only restarts or scales `spec`, and did not fail. */
 function isRepeatedBy(spec: ServiceSpec, [next]: readonly Change[], failed: readonly string[]): boolean {
   if (next?.spec == null || failed.includes(versionOf(next.spec))) return false;
-  return versionOf({ ...next.spec, generation: spec.generation }) === versionOf(spec);
+  return isSameButForRestart(next.spec, spec);
 }
 
 /**

@@ -14,7 +14,7 @@ import { serviceName, type ServiceSpec } from '../public/spec.ts';
 import { errors } from '../public/errors.ts';
 import { hasImageVolume } from '../public/implied-volumes.ts';
 import { type Change, rollbackVersion } from './history.ts';
-import { versionOf, isGlobal } from '../public/versions.ts';
+import { versionOf, isGlobal, isSameButForRestart } from '../public/versions.ts';
 import { type RolloutStatus, rolloutStatus } from './rollout-status.ts';
 import { type Home, home } from '../placement/home.ts';
 import { overrides } from './overrides.ts';
@@ -488,8 +488,7 @@ export class Records {
       return specs[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
     };
     // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
-    const differs = (other: ServiceSpec): boolean =>
-      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
+    const differs = (other: ServiceSpec): boolean => !isSameButForRestart(other, spec);
     const found =
       (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
     if (found !== undefined || previous === null) return found ?? null;

@@ -1,4 +1,5 @@
 /** What the volumes feature offers to other features in the same agent. */
+import type { Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
@@ -191,8 +192,12 @@ export interface VolumeRelocation {
 /** Resolves to why a standby cannot continue a tied service, such as a missing host path, or to null if it can. */
 export type TieCheck = (service: string, node: string, by: Principal) => Promise<string | null>;
 
+/** Returns the right that the principal needs to read an app's volumes, beyond that to a protected app. */
+export type ReadingCheck = (app: string, by: Principal) => readonly Touch[];
+
 export interface Volumes {
   provideTieCheck(check: TieCheck): void;
+  provideReadingCheck(check: ReadingCheck): void;
   /** `check` returns whether a manager may change an app without an admin. */
   provideManagerCheck(check: (app: string) => boolean): void;
   /** The folders on this node that show a volume. */

@@ -5,7 +5,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { SyncGates } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Device, NodeView } from '#mesh/node/state/views.ts';
-import type { TieCheck, VolumePlan } from '../public/interfaces.ts';
+import type { ReadingCheck, TieCheck, VolumePlan } from '../public/interfaces.ts';
 import type { Report } from '../public/schemas.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { Departures } from '../lease/departures.ts';
@@ -51,6 +51,8 @@ export interface Parts {
   checkTie?: TieCheck;
   /** Set together with the first plans. Until then, no app is open to managers. */
   isOpenToManagers?: (app: string) => boolean;
+  /** Set together with the first plans. Until then, only an admin reads the volumes of a service. */
+  checkReading?: ReadingCheck;
   /** Undefined on a node that cannot have live folders. */
   folders?: FolderControl | undefined;
 }

@@ -45,13 +45,9 @@ export function withPrivatePasswords(
 /**
  * Finds the copied files that should be private: single files with a password, and in a mounted folder environment
  * files and configuration files with a password.
- * `fitting` lacks those that are `writable`, are not plain text, or do not fit beside the other private values.
+ * Leaves out those that are writable, are not plain text, or do not fit beside the other private values.
  */
-export function filesWithPasswords(
-  tree: SourceTree,
-  project: Project,
-  app: App,
-): { readonly fitting: readonly string[]; readonly writable: readonly string[] } {
+export function filesWithPasswords(tree: SourceTree, project: Project, app: App): readonly string[] {
   const mounts = Object.values(app.spec.containers).flatMap((container) => container.mounts ?? []);
   const writable = app.uploads
     .filter((_, index) =>
@@ -73,10 +69,10 @@ export function filesWithPasswords(
     return [...[...project.environmentFiles].filter((each) => isWithin(path, each)), ...configurations];
   });
   const files = [...new Set(paths)]
-    .filter((path) => writable.includes(path) || tree.privateFileAt(path) === undefined)
+    .filter((path) => !writable.includes(path) && tree.privateFileAt(path) === undefined)
     .map((path) => {
       const shown = tree.relative(path);
-      const text = writable.includes(path) ? undefined : tree.plainTextAt(path)?.text;
+      const text = tree.plainTextAt(path)?.text;
       return { shown, bytes: text === undefined ? Infinity : Buffer.byteLength(JSON.stringify({ [shown]: text })) };
     });
   let bytesLeft = SECRET_BYTES_MAX - Buffer.byteLength(privateText(app));
@@ -85,7 +81,7 @@ export function filesWithPasswords(
     bytesLeft -= bytes;
     if (bytesLeft >= 0) fitting.push(shown);
   }
-  return { fitting, writable: writable.filter((path) => paths.includes(path)).map((path) => tree.relative(path)) };
+  return fitting;
 }
 
 /** Whether two projects have the same values, whether or not they come from variables. */
