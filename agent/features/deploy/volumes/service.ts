@@ -436,6 +436,7 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
           new Wait('holder', `its volumes are on ${nameOf(parts, sides.set.record.holder)}`)
         );
       },
+      detach: async (service) => local.find(service)?.holder?.detach(),
     },
     problems: () => [
       ...problems.list(),

@@ -199,10 +199,19 @@ export class Layouts {
         epoch: states.get(name)?.epoch,
         folderNode: this.#records.deploymentsOf(name).folderNode,
         ...this.#homeOf(name, states.get(name)),
+        isUsedByEarlierVersion: want.use === 'removed' && this.#isRemovingVolumes(name),
         isMovingIn: this.#records.definitions.local.get(name)?.value.movingIn !== undefined,
         layout: layouts.get(appNameOf(name, want))?.volumes,
       });
     return { cluster, layouts, plans };
+  }
+
+  /** Whether a running service has no volumes in its definition, but has some in its last proven version. */
+  #isRemovingVolumes(name: string): boolean {
+    const { replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
+    const { proven, versions } = this.#records.placementOf(name);
+    const earlier = versions[proven[0] ?? ''];
+    return replicas > 0 && earlier !== undefined && hasVolumes(earlier);
   }
 
   #homeOf(name: string, state: VolumeState | undefined): Pick<VolumePlan, 'homeNode' | 'waitsForReboot'> {

@@ -135,7 +135,7 @@ export class VolumeLink {
     const current = this.#withCurrentVolumes(name, spec);
     if (!hasVolumes(current)) {
       await this.#copyFromVolumes(assignment);
-      return undefined;
+      return this.#volumes?.detach(this.setOf(name, spec));
     }
     const volumes = await this.#use();
     const wait = isGlobal(spec) ? await this.#former.waitOf(name, volumes.states()) : undefined;

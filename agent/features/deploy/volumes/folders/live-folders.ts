@@ -12,7 +12,7 @@ import type { FolderClaim, LiveFolder } from '../public/live-folders.ts';
 import { KEYS, removal, trialOf } from '../public/records.ts';
 import { pathOf } from '../sets/contents.ts';
 import type { LocalSet } from '../sets/local-set.ts';
-import { type FolderControl, type Parts, servicePlanOf } from '../sets/parts.ts';
+import { type FolderControl, isLeftOver, type Parts, servicePlanOf } from '../sets/parts.ts';
 import { type FolderFacts, type FolderStep, nextFolderStep } from './next-step.ts';
 import type { FolderMounts, FolderRecord } from './port.ts';
 
@@ -279,7 +279,7 @@ export class LiveFolders implements FolderControl {
       ...folder,
       isFile: folder.file !== '',
       isDeleted: isWholeSetDeleted || isVolumeDeleted,
-      isUsed: isCurrent && plan !== undefined ? plan.use !== 'removed' : undefined,
+      isUsed: isCurrent && plan !== undefined ? !isLeftOver(plan) : undefined,
       isMovingIn: plan?.isMovingIn === true,
       hasNewEpoch: isCurrent && set.record.epoch !== folder.epoch,
       lease: set === undefined || holder === undefined || isClosed ? 'none' : this.#leaseOf(set, holder, source),

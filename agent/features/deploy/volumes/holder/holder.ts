@@ -24,7 +24,7 @@ import { awaitingReboot, handedOver, needsNoLease } from '../lease/lease.ts';
 import type { Gap } from '#agent/platform/workloads/sync-gate/calls.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import type { LocalSet } from '../sets/local-set.ts';
-import { canReplicate, isOnline, nameOf, whileFoldersClosed } from '../sets/parts.ts';
+import { canReplicate, isLeftOver, isOnline, nameOf, whileFoldersClosed } from '../sets/parts.ts';
 import { POOL } from '../disk/calls.ts';
 import {
   displacedSnapshot,
@@ -220,14 +220,15 @@ export class Holder {
 
   #observe(): HolderFacts {
     const { parts, service, record, fence, self } = this.#set;
-    const { use, candidates = [], awaitingDevice = [] } = parts.plans.get(service) ?? {};
+    const plan = parts.plans.get(service);
+    const { use, candidates = [], awaitingDevice = [] } = plan ?? {};
     const canTakeOver = (node: string): boolean =>
       candidates.includes(node) &&
       !awaitingDevice.includes(node) &&
       canReplicate(parts, node) &&
       !parts.departures.isLeaving(node);
     // A failed file system can be mounted again only when no service uses it.
-    const isUnused = use === 'stopped' || use === 'removed' || parts.pool.hasFailed;
+    const isUnused = use === 'stopped' || isLeftOver(plan) || parts.pool.hasFailed;
     return {
       self,
       standbys: canMove(record) && record.policy?.isManual !== true ? record.standbys.filter(canTakeOver) : [],
@@ -276,6 +277,14 @@ export class Holder {
         return this.#obstacle() ?? { paths, fence: this.#set.fence.unit };
       })
     );
+  }
+
+  async detach(): Promise<Wait | undefined> {
+    if (!this.#mayHaveFence || !isReplicated(this.#set.record)) return undefined;
+    if (this.activity !== null) return new Wait('busy', `its former volumes are busy: ${this.activity}`);
+    this.#mayHaveFence = await this.#set.fence.isActive();
+    if (this.#mayHaveFence) await this.#closeFence();
+    return undefined;
   }
 
   /**

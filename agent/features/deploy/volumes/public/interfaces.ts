@@ -69,6 +69,11 @@ export interface VolumePlan {
   >;
   /** Whether the service should run. `stopped`: it is scaled to 0. `removed`: no service uses these volumes. */
   readonly use: 'running' | 'stopped' | 'removed';
+  /**
+   * True while an update that removes the service's last volume is not proven. `use` is then `removed`, but the earlier
+   * version may still run, or return.
+   */
+  readonly isUsedByEarlierVersion?: boolean | undefined;
   /** True until the app has moved in from Docker, which may still use its folders. */
   readonly isMovingIn?: boolean | undefined;
   /** True if a standby takes over only on the owner's command. */
@@ -299,4 +304,9 @@ export interface Volumes {
    * is not running, and start it at once. Throws if the data is not here.
    */
   attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
+  /**
+   * Ends the fence of a service's volumes on this node, which would stop any version of the service. Call this before
+   * a version without volumes starts. Returns what to wait for, if anything.
+   */
+  detach(service: string): Promise<Wait | undefined>;
 }

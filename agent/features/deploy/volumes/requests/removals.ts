@@ -9,7 +9,7 @@ import { pathOf } from '../sets/contents.ts';
 import { describeRetention } from '../model/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '../public/limits.ts';
 import { type LocalSet, retentionOf } from '../sets/local-set.ts';
-import { isOnline, nameOf, type Parts } from '../sets/parts.ts';
+import { isLeftOver, isOnline, nameOf, type Parts } from '../sets/parts.ts';
 import { trialOf, folderNameOf, KEYS, removedRange, volumeName } from '../public/records.ts';
 import type { Input, Output } from './requests.ts';
 import { newestOf, snapshotsIn } from '../model/snapshots.ts';
@@ -140,7 +140,7 @@ export class Removals {
         `this node does not know yet whether ${service} uses its volumes`,
         advise`Try again, or see ${STATUS}.`,
       );
-    return plan.use === 'removed' ? [] : Object.keys(plan.volumes);
+    return isLeftOver(plan) ? [] : Object.keys(plan.volumes);
   }
 
   #removalOfAll({ service, record, names }: Found): Transaction['writes'] {

@@ -73,6 +73,11 @@ export function servicePlanOf({ plans }: Parts, service: string): VolumePlan | u
   return plan?.use === 'removed' ? undefined : plan;
 }
 
+/** Whether no version of a service may use the volumes any more. */
+export function isLeftOver(plan: VolumePlan | undefined): boolean {
+  return plan?.use === 'removed' && plan.isUsedByEarlierVersion !== true;
+}
+
 export function memberOf({ platform }: Parts, node: string): NodeView | undefined {
   return platform.members.list().find(({ aid, liveness }) => aid === node && liveness !== 'left');
 }
