@@ -63,6 +63,7 @@ async function poolOnBtrfsDisk({ disks, volumes }, device: string): Promise<void
   await disks.mount('/mnt/robonet-test', null);
   await sleep(1_100);
   assert.equal(volumes.mountState(), 'ro', 'the pool of a disk that is gone has failed');
+  await volumes.unmount();
 }
 
 async function main(device: string): Promise<void> {
