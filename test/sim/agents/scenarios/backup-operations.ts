@@ -1,9 +1,11 @@
 /** Backups and restores as operations: their client is killed, and their node loses power after each step. */
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
+import { SOCKET_PATH } from '#agent/api/client.ts';
 import { backups } from '#agent/features/maintenance/backups/feature.ts';
 import { Registry } from '#agent/features/maintenance/backups/records/registry.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 import { REMOTE_SECRET } from '../fakes/remote-targets.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
@@ -282,15 +284,25 @@ export const scenarios: Record<string, Scenario> = {
     await Owner.setUp(world, 2, 1);
     const [a, b] = world.machines;
     await sleep(10_000);
+    await printKey(world);
     let hasExited = false;
-    const running = world.robonet('backup run /srv/backup --on b --every 1d --system-disk', a).finally(() => {
-      hasExited = true;
-    });
+    // Without a key, the command may have the schedule approved, but may not start a run.
+    const words = 'backup run /srv/backup --on b --every 1d --system-disk'.split(' ');
+    const running = b
+      .spawn()
+      .run(() => runRobonet(SOCKET_PATH, words, AbortSignal.timeout(300_000), { HOME: `${SHARED_FOLDER}/guest` }))
+      .finally(() => {
+        hasExited = true;
+      });
+    const request = async () => (await a.api('status')).approvals.find(({ phase }) => phase === 'open');
+    assert(await world.until(request, 20_000));
+    const approving = world.must(`approve ${(await request()).id} --yes`, a);
     const { spawn } = b;
     b.spawn = (...given) => {
       b.spawn = spawn;
       return Object.assign(spawn.apply(b, given), { stalledUntil: now() + 70_000 });
     };
+    await approving;
     await sleep(50_000);
     assert(!hasExited);
     for (const command of ['list', 'ls app1', 'restore app1 --yes']) {

@@ -26,6 +26,7 @@ import { type Address, addressOf } from '../storage/address.ts';
 import { countLost, disproofOf, findingOf, problemOf } from '../reports/report.ts';
 import { placeOf } from '../target/target.ts';
 import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
+import { scheduledRun } from '../public/backup-kinds.ts';
 import { backUpNow, endBackups, scheduleBackup } from '../public/changes.ts';
 import { gapProblems } from '../reports/gaps.ts';
 
@@ -169,6 +170,14 @@ async function hasEnded(scheduled: Scheduled): Promise<boolean> {
   }));
 }
 
+/** Unlike `hasEnded`, this needs no right to start the backup, which the approval of a schedule does not give. */
+async function isUnlisted({ path, invocation, context }: Scheduled): Promise<boolean> {
+  const operations = await clientFor(invocation).call('operations.list', {}, { signal: context.signal });
+  return !operations
+    .filter(({ kind, state }) => kind === scheduledRun.name && state === 'running')
+    .some(({ input }) => scheduledRun.input.safeParse(input).data?.path === path);
+}
+
 async function runScheduled(scheduled: Scheduled): Promise<number> {
   const { node, path, invocation, context } = scheduled;
   const client = clientFor(invocation);
@@ -193,7 +202,7 @@ async function runScheduled(scheduled: Scheduled): Promise<number> {
       before = await listBackups(scheduled);
     }
     await client.call('backups.run', { node, path, dryRun: false });
-    exit = await followRun(scheduled, before);
+    exit = await followRun(scheduled, before, hasEnded);
     return { message: '' };
   };
   return runChange({ ...backUpNow, run }, { node, path }, invocation, context, {
@@ -235,7 +244,7 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
     const { message, result: { readers = [] } = {} } = await scheduleBackup.run(resolved, runner);
     if (readers.length > 0) output.note(printable(`the credentials are stored as a secret, for ${readers.join(', ')}`));
     output.line(printable(message));
-    exit = await followRun(scheduled, before);
+    exit = await followRun(scheduled, before, isUnlisted);
     return { message: '' };
   };
   const options = { document: null, exitCode: () => exit, asks: 'if-warned' } as const;
@@ -243,7 +252,11 @@ async function setSchedule(scheduled: Scheduled, everyMs: number, address: Addre
 }
 
 /** Waits for the first result of a run that is not in `before`, and prints it. */
-async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<ExitCode | undefined> {
+async function followRun(
+  scheduled: Scheduled,
+  before: readonly Destination[],
+  isRunOver: (scheduled: Scheduled) => Promise<boolean>,
+): Promise<ExitCode | undefined> {
   const { node, path, context } = scheduled;
   const { output } = context;
   const runner = node ?? 'the node';
@@ -258,7 +271,7 @@ async function followRun(scheduled: Scheduled, before: readonly Destination[]): 
   if (result === undefined) {
     output.note(printable(`waiting for ${runner}; Ctrl-C leaves the run going`));
     for (let isOver = false; !isOver && result === undefined; result = await follow())
-      isOver = await hasEnded(scheduled);
+      isOver = await isRunOver(scheduled);
   }
   output.document('store-backups', { backups: await listBackups(scheduled) });
   const unrecorded = result && (await unrecordedRun(scheduled));
