@@ -9,6 +9,8 @@ import type { World } from './world.ts';
 const LOOK_MS = 5_000;
 /** With the time between looks and for the answer, under a minute. */
 const GRACE_MS = 50_000;
+/** An agent answers a waiting request as soon as its stall ends, before another node's proxy can know that it is back. */
+const RECONNECT_MS = 250;
 /** A mesh in which all is well has these too. */
 const STANDING_CODES = ['BACKUP_MISSING', 'ALERT_RECEIVER_MISSING', 'MESH_BLACKOUT', 'SERVICES_UNEVEN'];
 
@@ -72,8 +74,10 @@ async function falsehoods(world: World): Promise<readonly Falsehood[]> {
 
 async function check(world: World, { text, isClaimedBy }: Falsehood, machine: SimMachine): Promise<void> {
   if (!(await isClaimedBy(machine))) return;
-  const isStillFalse = (await falsehoods(world)).some((each) => each.text === text);
-  if (!isStillFalse) return;
+  const isFalse = async (): Promise<boolean> => (await falsehoods(world)).some((each) => each.text === text);
+  if (!(await isFalse())) return;
+  await sleep(RECONNECT_MS);
+  if (!(await isFalse())) return;
   const { out } = await world.robonet('status', machine);
   world.history.fail('no-false-ok', `it is false that ${text}, but ${machine.name} says:\n${out}`);
 }
