@@ -209,9 +209,10 @@ export class Layouts {
   /** Whether a running service has no volumes in its definition, but has some in its last proven version. */
   #isRemovingVolumes(name: string): boolean {
     const { replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
+    if (replicas === 0) return false;
     const { proven, versions } = this.#records.placementOf(name);
     const earlier = versions[proven[0] ?? ''];
-    return replicas > 0 && earlier !== undefined && hasVolumes(earlier);
+    return earlier !== undefined && hasVolumes(earlier);
   }
 
   #homeOf(name: string, state: VolumeState | undefined): Pick<VolumePlan, 'homeNode' | 'waitsForReboot'> {
