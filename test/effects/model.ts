@@ -40,7 +40,7 @@ export const mayAnswerRemote = (method: string): boolean =>
 
 /** The methods for which no approval replaces an admin's key. A node without one can ask for any other. */
 export const needsKey = (method: string): boolean =>
-  /^(?:onboarding\.key-line|time\.set|images\.build|ui\.withdraw|backups\.(?:\w+-restore|restore-app|credentials))$/.test(
+  /^(?:onboarding\.key-line|time\.set|images\.build|ui\.withdraw|backups\.(?:\w+-restore|restore-app|credentials|state))$/.test(
     method,
   );
 

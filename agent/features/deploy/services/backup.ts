@@ -19,7 +19,7 @@ import { filesOf } from './records/sealed-files.ts';
 const VALUES_IN_BACKUP: Touch = {
   kind: 'admin',
   action: 'back up apps that somebody else deployed, except by an approved schedule',
-  right: { action: 'read the variables, arguments and files of all apps for a backup', isComplete: true },
+  excludesPermits: true,
 };
 
 /** Names the files of an app whose key is out of reach. Reading them fails, so the backup keeps its earlier copy of the app. */
