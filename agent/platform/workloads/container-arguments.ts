@@ -26,6 +26,8 @@ export const RUN_OPTIONS = [
 const DOCKER_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' };
 /** Returns a container's name in Podman. The dot is a safe separator, because a service's name has none. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
+/** The format in which the scripts ask Podman whether a container can start again as it is. */
+export const CONTAINER_FACTS = '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}';
 export const quoted = (words: readonly string[]): string => words.map(singleQuoted).join(' ');
 
 export const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));

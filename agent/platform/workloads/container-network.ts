@@ -1,7 +1,7 @@
 /** A service's network, which shell/network.sh creates and removes. Pure. */
 import { hash } from 'node:crypto';
 import { DYNAMIC_UIDS } from '../sandbox/accounts.ts';
-import { shellVariables } from './container-arguments.ts';
+import { CONTAINER_FACTS, shellVariables } from './container-arguments.ts';
 import { SUBPATHS } from './container-mounts.ts';
 import { CONTAINER_DATA, UNGATED_DATA, VIRTUAL_RANGE } from './containers.ts';
 import { DNS_FUNCTIONS, KEEP_FUNCTIONS, NETWORK_FUNCTIONS } from './shell/scripts.ts';
@@ -45,6 +45,7 @@ export function networkScript(service: string, rest: string): string {
     BRIDGE_TRAFFIC_TABLE: bridgeTrafficTableOf(service),
     SANDBOX_UIDS: `${String(DYNAMIC_UIDS.first)}-${String(DYNAMIC_UIDS.last)}`,
     NETWORKS_FOLDER,
+    CONTAINER_FACTS,
     CONTAINER_DATA,
     UNGATED_DATA,
     SUBPATHS,

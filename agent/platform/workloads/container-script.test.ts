@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -33,10 +33,15 @@ test.each([
   ['the node has rebooted', undefined, 'new', 'container guard start'],
   ['its settings have changed during a reboot', undefined, 'old', 'container rm create guard start'],
   ['somebody has deleted it', 'new', undefined, 'container create guard start'],
-])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected) => {
+  ["the service's start has found it", undefined, 'new', 'guard start', 'id exited new\n'],
+  ["the service's start has found it with other settings", undefined, 'old', 'rm create guard start', 'id exited old\n'],
+  ['its network is new', undefined, undefined, 'create guard start', ''],
+])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected, known = undefined) => {
   const folder = mkdtempSync(join(tmpdir(), 'container-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   if (lastLabel !== undefined) writeFileSync(join(folder, 'web.settings'), `${lastLabel}\n`);
+  if (known !== undefined) writeFileSync(join(folder, 'web.found'), known);
+  writeFileSync(join(folder, 'sharer.found'), 'id exited new\n');
   const found = podmanLabel === undefined ? '' : `id exited ${podmanLabel}`;
   const podman = `#!/bin/sh
     while [ "\${1#-}" != "$1" ]; do shift; done
@@ -57,6 +62,8 @@ test.each([
   spawnSync('sh', ['-c', definitions + CONTAINER_SCRIPT, 'sh', 'run'], { env });
   expect(readFileSync(join(folder, 'log'), 'utf8').trim()).toBe(expected);
   expect(readFileSync(join(folder, 'web.settings'), 'utf8')).toBe('new\n');
+  expect(existsSync(join(folder, 'web.found'))).toBe(false);
+  expect(existsSync(join(folder, 'sharer.found'))).toBe(!expected.includes('rm'));
 });
 
 test.each([

@@ -5,6 +5,7 @@ import { SECOND } from '#core/time/time.ts';
 import { PATH } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import {
+  CONTAINER_FACTS,
   containerUnit,
   containerArguments,
   endpointArguments,
@@ -117,6 +118,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
       HOST_NUMBER: hostNumber,
       IMAGE: imageName,
       IMAGE_FACTS,
+      CONTAINER_FACTS,
       LABEL: label,
       LOG_TAG: unitOf(service.name),
       CHECK_TEXT: check?.command.join(' '),

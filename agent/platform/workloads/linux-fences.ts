@@ -1,5 +1,5 @@
 /** The agent's side of shell/fence.sh, which describes the files. */
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { refusalOf } from '../sandbox/group-places.ts';
 import { KeyedLock } from '../control/concurrency.ts';
@@ -12,7 +12,8 @@ import { FENCE } from './shell/scripts.ts';
 
 const UNIT = 'robonet-fence.service';
 const POLL_MS = 100;
-const POLLS_MAX = 300;
+const FILE_POLL_MS = 10;
+const END_MS_MAX = 30_000;
 const TICK_MS = 10;
 /** A deadline that is later than any that an agent writes. */
 const NEVER = '999999999999999999';
@@ -137,7 +138,10 @@ export class LinuxFences implements Fences {
   async #end(service: string): Promise<void> {
     const marker = this.#markerOf(service);
     if (existsSync(marker)) writeFileSync(marker, 'revoked');
-    if (existsSync(marker) && (await listUnits(UNIT)).length > 0) await awaitEnd(service, () => !existsSync(marker));
+    if (existsSync(marker) && (await isUnitActive(UNIT))) {
+      this.#wakeProcess();
+      await awaitEnd(service, () => !existsSync(marker), FILE_POLL_MS);
+    }
     for (const pattern of [
       this.unitOf(service),
       `robonet-service-${service}.service`,
@@ -146,6 +150,11 @@ export class LinuxFences implements Fences {
       await awaitEnd(pattern, async () => (await listUnits(pattern)).length === 0);
     for (const path of [marker, this.#leaseOf(service), `${this.#leaseOf(service)}.stopping`])
       rmSync(path, { force: true });
+  }
+
+  /** Ends the fence's pause between two rounds. If that fails, the pause ends by itself. */
+  #wakeProcess(): void {
+    refusalOf(() => writeFileSync(join(this.#folder, 'pipe'), '\n', { flag: constants.O_WRONLY | constants.O_NONBLOCK }));
   }
 
   #startProcess(mount: string): Promise<void> {
@@ -218,9 +227,9 @@ async function startUnit(unit: Omit<TransientUnit, 'mode'>): Promise<void> {
   if (code !== 0) throw new Error(`the fence did not start: ${stderr.trim()}`);
 }
 
-async function awaitEnd(name: string, hasEnded: () => Promise<boolean> | boolean): Promise<void> {
+async function awaitEnd(name: string, hasEnded: () => Promise<boolean> | boolean, pollMs = POLL_MS): Promise<void> {
   for (let polls = 0; !(await hasEnded()); polls += 1) {
-    if (polls === POLLS_MAX) throw new Error(`${name} does not stop`);
-    await systemClock.sleep(POLL_MS);
+    if (polls * pollMs >= END_MS_MAX) throw new Error(`${name} does not stop`);
+    await systemClock.sleep(pollMs);
   }
 }

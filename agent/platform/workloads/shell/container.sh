@@ -34,6 +34,8 @@ has_same_label() { [ "$(inspect '{{index .Config.Labels "robonet.settings"}}')" 
 
 # Every removal of the container goes through here. It may have been created with mounts that it no longer has.
 remove() {
+  # The containers that share its namespaces go with it.
+  rm -f ./*.found
   if [ "$MOUNTS_FILE" = true ] && podman container exists "$container"; then
     podman stop --time=0 "$container" || true
     # After a crash, its stop has stored nothing.
@@ -86,6 +88,7 @@ on_launch() {
 }
 
 # The unit's command. A stopped container starts again with its own files, if its label shows the same settings.
+# NAME.found holds what the service's start has just learned about the container, and is empty if there is none.
 on_run() {
   exec >/dev/null 2>"$NAME.error"
   rm -f "$NAME.stopped"
@@ -105,10 +108,12 @@ on_run() {
   found=
   if has_other_settings; then
     remove
-  elif [ ! -e "$NAME.absent" ]; then
-    found=$(inspect '{{.ID}} {{.State.Status}} {{index .Config.Labels "robonet.settings"}}') || true
+  elif [ -e "$NAME.found" ]; then
+    read -r found <"$NAME.found" || true
+  else
+    found=$(inspect "$CONTAINER_FACTS") || true
   fi
-  rm -f "$NAME.pid" "$NAME.absent"
+  rm -f "$NAME.pid" "$NAME.found"
   case ${found#* } in
     "exited $LABEL" | "created $LABEL")
       id=${found%% *}

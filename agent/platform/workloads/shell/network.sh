@@ -127,6 +127,14 @@ network_field() {
   [ "$rest" != "$description" ] && echo "${rest%%\"*}"
 }
 
+# Writes NAME.found for each container that Podman has, so that its start need not ask again. See `on_run`.
+find_containers() {
+  set --
+  for name in $CONTAINERS; do set -- "$@" "robonet-$SERVICE.$name"; done
+  podman container inspect --format="{{.Name}} $CONTAINER_FACTS" "$@" |
+    while read -r container facts; do echo "$facts" >"${container#"robonet-$SERVICE."}.found"; done
+}
+
 # Writes the files `network`, `bridge`, `prefix6` and, last, `gateway`. A new network gets a new name, because Podman keeps the
 # addresses of killed containers reserved under the old name.
 create_network() {
@@ -147,7 +155,9 @@ create_network() {
     error=$(podman network create --opt=isolate=$lacks_nft --ipv6="$HAS_IPV6" "$network" 2>&1) ||
       fail "its network cannot be created: $error"
     # A service's network is removed after its containers, so none of them exists.
-    for name in $CONTAINERS; do : >"$name.absent"; done
+    for name in $CONTAINERS; do : >"$name.found"; done
+  else
+    find_containers &
   fi
   gateway=$(network_field gateway) || fail 'network not found'
   bridge=$(network_field network_interface) || fail 'network not found'
@@ -172,6 +182,7 @@ create_network() {
   if [ "$IS_OFFLINE" = true ]; then
     error=$(disconnect 2>&1) || fail "it cannot be disconnected: $error"
   fi
+  wait
   echo "$network" >network
   echo "$bridge" >bridge
   echo "$prefix6" >prefix6
@@ -202,8 +213,10 @@ remove_network() {
 suspend_service() {
   rm -f "$DNS_FOLDER/robonet-$SERVICE".*.peers
   reload_dns
-  nft "delete table $TABLE" || true
-  nft "delete table $BRIDGE_TABLE" || true
+  # Each deletion waits for the kernel.
+  nft "delete table $TABLE" &
+  nft "delete table $BRIDGE_TABLE" &
+  wait
 } >/dev/null 2>&1
 
 # Removes everything but the volumes. The network goes after the containers, so that an interrupted run can be repeated.

@@ -175,7 +175,8 @@ remove_chain() { nft "flush chain $TABLE $1; delete chain $TABLE $1" 2>/dev/null
 # Must run before Podman binds the ports. A node may lack nft.
 guard_ports() {
   [ -n "$PORT_GUARDS" ] || return 0
-  remove_chain "ports_$number"
+  # Even a deletion that fails waits for the kernel, which takes several times as long as a query.
+  if nft "list chain $TABLE ports_$number" >/dev/null 2>&1; then remove_chain "ports_$number"; fi
   nft "table $TABLE { chain ports_$number { type filter hook input priority -3; $PORT_GUARDS; }; }" || true
 }
 

@@ -79,6 +79,7 @@ up() {
     if ! needs_unstarted "$name" && { await_dependencies "$name"; launch "$name"; }; then continue; fi
     unstarted="$unstarted $name"
   done
+  rm -f ./*.found
   [ -z "$first_failure" ] || fail "$first_failure"
   rm waiting
 } >/dev/null 2>&1

@@ -36,6 +36,7 @@ export class FakeProcess<Running extends Program> {
   #state: ContainerStatus['state'] = 'waiting';
   /** Counts starts and ends, so that the timers and the exit of an earlier run do nothing. */
   #run = 0;
+  #launchedAt = 0;
   #cancelVerdict: (() => void) | undefined;
 
   constructor(host: ProcessHost<Running>, workload: ServiceWorkload, name: string) {
@@ -45,6 +46,10 @@ export class FakeProcess<Running extends Program> {
     this.workload = workload;
     this.spec = container?.spec;
     this.check = container && healthCheckOf(container.spec, container.image, resolverOf(workload.secrets ?? {}));
+  }
+
+  get uptimeMs(): number | undefined {
+    return this.program && Math.round(performance.now() - this.#launchedAt);
   }
 
   /** Also runs the health check. It is unhealthy once the checks have failed for all their retries. */
@@ -78,6 +83,7 @@ export class FakeProcess<Running extends Program> {
     const variables = spec === undefined ? { ...workload.environment, ...workload.secrets } : (spec.environment ?? {});
     const volumes = this.#host.mount(workload, spec);
     const run = ++this.#run;
+    this.#launchedAt = performance.now();
     const exit = (code: number): void => {
       if (run === this.#run) this.#onExit({ kind: 'exited', code });
     };

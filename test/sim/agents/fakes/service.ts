@@ -104,9 +104,9 @@ export class FakeService<Running extends Program> {
       ...(this.workload.group && {
         containers: this.processes.map((each) => ({ name: each.name, state: each.state() })),
         figures: Object.fromEntries(
-          this.processes.map(({ name, program, restarts }) => [
+          this.processes.map(({ name, program, restarts, uptimeMs }) => [
             name,
-            { cpuSeconds: this.cpuSeconds / this.processes.length, memoryBytes: program ? MEMORY_BYTES : 0, restarts },
+            { cpuSeconds: this.cpuSeconds / this.processes.length, memoryBytes: program ? MEMORY_BYTES : 0, restarts, uptimeMs },
           ]),
         ),
         ...(this.workload.unstarted && { unstarted: this.workload.unstarted }),

@@ -546,7 +546,7 @@ export class Replica {
     // A trial awaits the minimum uptime itself, and checks the version meanwhile.
     const unready = step === 'judge' && running.awaitsOnlyUptime === true ? undefined : running.unready;
     const failure = running.pid === 0 ? null : (unready ?? (await ownCheck()));
-    // A request to a container that has no address yet takes a second to fail, during which clients would stay held.
+    // A program that is starting may accept a request and not answer it, and clients would stay held meanwhile.
     const isStarting = unready !== undefined && running.containers?.some(({ state }) => state === 'starting') === true;
     if (step === 'check' || !isStarting) await update.pages.refresh(assignment.spec, running);
     // A move may have stopped the service since it was inspected.

@@ -36,6 +36,18 @@ test('the name leads to the first port with a page, but to no private one', asyn
   expect(await routeOf({ ports }, { allow: ['203.0.113.0/24'] })).toMatchObject({ http: 1 });
 });
 
+test('a container gets its first request once it has a process, and then at once', async () => {
+  let requests = 0;
+  const ports = [{ host: 1, container: await serving(() => ((requests += 1), 200)) }];
+  const spec = serviceSpec.parse({ containers: { web: { image: 'web:1', ports } }, publish: {} });
+  const finder = new PageFinder({ containers: { addressOf: async () => '127.0.0.1' }, services: { probe } }, 'web');
+  const containers = [{ name: 'web', state: 'starting' }];
+  await finder.refresh(spec, { containers, figures: { web: {} } });
+  expect(requests).toBe(0);
+  await finder.refresh(spec, { containers, figures: { web: { uptimeMs: 0 } } });
+  expect(finder.page).toMatchObject({ port: 1, status: 200 });
+});
+
 test("a page in the host's network gets neither X-Forwarded-For that it rejects nor requests from loopback", async () => {
   const ports = [await serving(() => 404), await serving((headers) => (headers['x-forwarded-for'] ? 400 : 200))];
   const expected = { http: ports[1], rejectsForwardedFor: true, avoidsLoopback: true };

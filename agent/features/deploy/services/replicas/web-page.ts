@@ -38,16 +38,17 @@ export class PageFinder {
   }
 
   /** Searches for the page when the containers change, and at growing intervals while a better port may still open. */
-  async refresh(spec: ServiceSpec, { version, pid, containers, notListening }: ProcessState): Promise<void> {
+  async refresh(spec: ServiceSpec, { version, pid, containers, figures, notListening }: ProcessState): Promise<void> {
     if (spec.publish === undefined || containers === undefined) return;
     const now = systemClock.mono();
-    const signs = JSON.stringify([spec.publish, version, pid, containers, notListening]);
+    // A container without a process has no address, and a request to it takes three seconds to fail.
+    const down = containers.flatMap(({ name }) => (figures?.[name]?.uptimeMs === undefined ? name : []));
+    const signs = JSON.stringify([spec.publish, version, pid, containers, down, notListening]);
     if (signs !== this.#search.signs) this.#search = { signs, since: now, nextAt: now };
     if (now < this.#search.nextAt) return;
     const targets = await this.targetsOf(spec);
-    const hasStarted = ({ container }: HttpTarget): boolean =>
-      !containers.some(({ name, state }) => name === container && state === 'waiting');
-    const found = await this.find(spec, targets.filter(hasStarted));
+    const isUp = ({ container }: HttpTarget): boolean => container === undefined || !down.includes(container);
+    const found = await this.find(spec, targets.filter(isUp));
     this.page = found ?? (targets.some(({ port }) => port === this.page?.port) ? this.page : undefined);
     this.isResponding = found !== undefined && found.status < 500;
     const isFinal = found !== undefined && isPage(found) && found.port === httpPortsOf(spec)[0];

@@ -255,6 +255,8 @@ export class Holder {
   }
 
   async attach(volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait> {
+    // A start may follow a stop at once, while the holder still ends the fence.
+    if (this.activity === STOPPING && !this.#set.fence.isStopping) await this.#activityEnded;
     const { lease, entry } = this.#set;
     const needsWrite = !lease.hasWritten(entry.revision) || entry.value.rebootSnapshot !== undefined;
     if (needsWrite && !lease.isPinned && lease.binding === undefined) await this.renewal.step().catch(() => undefined); // reported below
