@@ -99,9 +99,10 @@ export class Members {
 
   /** Returns the node with this name, fingerprint or identity. Throws with a suggestion if there is none. */
   find(reference: string): NodeView {
+    const member = this.get(reference);
+    if (member !== undefined) return member;
     // A node with a recovered identity is not in its own list until the mesh admits it.
-    if (reference === this.self().aid) return this.get(reference) ?? this.self();
-    return this.get(reference) ?? findMember(this.list(), reference);
+    return reference === this.self().aid ? this.self() : findMember(this.list(), reference);
   }
 
   /** Returns the node with this identity, or undefined if it is not in the mesh. */
