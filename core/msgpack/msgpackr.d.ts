@@ -26,3 +26,13 @@ declare module 'msgpackr/index-no-eval' {
   /** With this mode, the next call of `pack` overwrites the result. */
   export const RESET_BUFFER_MODE: number;
 }
+
+/** The decoder of that build, as a separate copy. */
+declare module 'msgpackr/unpack-no-eval' {
+  export class Unpackr {
+    constructor(options: Readonly<Record<string, unknown>>);
+    unpack(bytes: Uint8Array): unknown;
+  }
+  /** Sets the function that decodes the text whose header is at `start`. */
+  export function setExtractor(extract: (start: number, end: number, buffer: ArrayBufferLike) => string): void;
+}

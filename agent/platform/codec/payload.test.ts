@@ -18,3 +18,9 @@ test('a small message does not keep the buffer of a large one alive', () => {
 test('a map is plain MessagePack, without its undefined values', () => {
   expect([...pack({ a: 1, b: undefined })]).toEqual([0x81, 0xa1, 0x61, 1]);
 });
+
+test.each([0, 20, 70, 300, 70_000])('a text of %i characters keeps its byte order mark', (length) => {
+  const text = `\uFEFF${'x'.repeat(length)}`;
+  const value = { name: 'größe.csv', texts: [text, text.slice(1), text], bytes: Buffer.from(text), at: 1.5 };
+  expect(unpack(pack(value))).toEqual(value);
+});
