@@ -13,8 +13,12 @@ const SMALL_HEAP_FLAGS: readonly string[] = [
   '--optimize-for-size',
 ];
 
-/** Makes V8 prefer a small heap to speed, if this machine has little memory. For processes that run for long. */
+/**
+ * Sets the heap's growth for a process that runs for long, and makes V8 prefer a small heap to speed if this machine
+ * has little memory.
+ */
 export function fitHeapToMachine(): void {
+  setFlagsFromString(heapHeadroomFlag());
   if (memoryBudget().keepsHeapSmall) for (const flag of SMALL_HEAP_FLAGS) setFlagsFromString(flag);
 }
 

@@ -9,7 +9,7 @@ const MIB = 1024 * 1024;
 const SMALL_MACHINE_BYTES = 640 * MIB;
 
 export interface MemoryBudget {
-  /** How much V8's heap and its buffers may grow between two full collections, once bulk data has moved. */
+  /** How much V8's heap and its buffers may grow between two full collections. */
   readonly heapGrowthPercent: number;
   /** Whether V8 keeps the young generation at its initial size, and compacts the heap more often. */
   readonly keepsHeapSmall: boolean;
