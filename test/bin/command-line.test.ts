@@ -15,7 +15,7 @@ describe.each([
     expect(JSON.parse(stdout)).toMatchObject({
       v: 1,
       type: 'version',
-      version: '0.7.0',
+      version: '0.8.0',
       build: expect.stringMatching(/^[0-9a-f]{12}$/) as string,
     });
   });

@@ -34,7 +34,13 @@ test.each([
   ['its settings have changed during a reboot', undefined, 'old', 'container rm create guard start'],
   ['somebody has deleted it', 'new', undefined, 'container create guard start'],
   ["the service's start has found it", undefined, 'new', 'guard start', 'id exited new\n'],
-  ["the service's start has found it with other settings", undefined, 'old', 'rm create guard start', 'id exited old\n'],
+  [
+    "the service's start has found it with other settings",
+    undefined,
+    'old',
+    'rm create guard start',
+    'id exited old\n',
+  ],
   ['its network is new', undefined, undefined, 'create guard start', ''],
 ])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected, known = undefined) => {
   const folder = mkdtempSync(join(tmpdir(), 'container-script-'));

@@ -154,7 +154,9 @@ export class LinuxFences implements Fences {
 
   /** Ends the fence's pause between two rounds. If that fails, the pause ends by itself. */
   #wakeProcess(): void {
-    refusalOf(() => writeFileSync(join(this.#folder, 'pipe'), '\n', { flag: constants.O_WRONLY | constants.O_NONBLOCK }));
+    refusalOf(() =>
+      writeFileSync(join(this.#folder, 'pipe'), '\n', { flag: constants.O_WRONLY | constants.O_NONBLOCK }),
+    );
   }
 
   #startProcess(mount: string): Promise<void> {

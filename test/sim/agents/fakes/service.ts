@@ -106,7 +106,12 @@ export class FakeService<Running extends Program> {
         figures: Object.fromEntries(
           this.processes.map(({ name, program, restarts, uptimeMs }) => [
             name,
-            { cpuSeconds: this.cpuSeconds / this.processes.length, memoryBytes: program ? MEMORY_BYTES : 0, restarts, uptimeMs },
+            {
+              cpuSeconds: this.cpuSeconds / this.processes.length,
+              memoryBytes: program ? MEMORY_BYTES : 0,
+              restarts,
+              uptimeMs,
+            },
           ]),
         ),
         ...(this.workload.unstarted && { unstarted: this.workload.unstarted }),
