@@ -108,6 +108,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   household: async (options) => (await import('./household/run.ts')).run(options),
   'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),
   pressure: async (options) => (await import('./pressure/run.ts')).run(options),
+  relay: async (options) => (await import('./relay/run.ts')).run(options),
   sites: async (options) => (await import('./sites/run.ts')).run(options),
   'small-board': async (options) => (await import('./small-board/run.ts')).run(options),
   soak: async (options) => (await import('./soak/run.ts')).run(options),

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { stringify } from 'yaml';
+import { INPUT_HEADER } from '#agent/api/protocol.ts';
 import { timeCommand } from '#bench/everyday/timing.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { launchBrowser, openPage, PHONE } from '#test/kit/browser.ts';
@@ -73,9 +74,14 @@ async function timeOn(host: Host, { prepare = 'true' }: Job, command: string): P
   return endedAt - startedAt;
 }
 
-function curlCommand([method, input]: NonNullable<Job['api']>): string {
+function curlCommand([method, input, uploadBytes]: NonNullable<Job['api']>): string {
   const options = `-sS --fail -o /dev/null -H 'robonet-stream-errors: abort' --unix-socket /run/robonet/agent.sock`;
-  return `curl ${options} http://agent/v1/${method} -d '${JSON.stringify(input)}'`;
+  const json = JSON.stringify(input);
+  const request =
+    uploadBytes === undefined
+      ? `-d '${json}'`
+      : `-H '${INPUT_HEADER}: ${Buffer.from(json).toString('base64url')}' -d ${'x'.repeat(uploadBytes)}`;
+  return `curl ${options} http://agent/v1/${method} ${request}`;
 }
 
 /** Opens a route in a new browser context, which has no cached file. */

@@ -6,8 +6,8 @@ export type Interface = (typeof INTERFACES)[number];
 export interface Job {
   readonly what: string;
   readonly terminal: string;
-  /** A method and its input. */
-  readonly api?: readonly [method: string, input: object];
+  /** A method, its input, and the length of its upload if it takes one. */
+  readonly api?: readonly [method: string, input: object, uploadBytes?: number];
   /** The route of the page that shows the result. */
   readonly page?: string;
   readonly docker?: string;
@@ -49,7 +49,26 @@ export const JOBS: readonly Job[] = [
     what: 'list the files',
     terminal: 'robonet volume files notes/data files',
     api: ['volumes.files', { volume: 'notes/data', path: 'files' }],
+    page: 'app-files/notes/data/files',
     docker: 'docker compose exec -T web ls -l /data/files',
+  },
+  {
+    what: 'read one file',
+    prepare: NO_COPY,
+    terminal: 'robonet volume get notes/data files/1.log ../copy',
+    api: ['volumes.read-file', { volume: 'notes/data', path: 'files/1.log' }],
+    docker: 'docker compose cp web:/data/files/1.log ../copy',
+  },
+  {
+    what: 'replace one file',
+    terminal: 'robonet app cp compose.yaml web:/data/files/2.log',
+    api: ['volumes.write-file', { volume: 'notes/data', path: 'files/2.log', bytes: 1_000, replace: true }, 1_000],
+    docker: 'docker compose cp compose.yaml web:/data/files/2.log',
+  },
+  {
+    what: 'take a snapshot',
+    terminal: 'robonet do "snapshot notes" --yes',
+    api: ['volumes.take-snapshot', { volume: 'notes' }],
   },
   {
     what: 'copy a folder out',
