@@ -55,7 +55,16 @@ try {
   await deploy(a, 'server', 'a', { ports: [`${PORT}:${PORT}`] });
   await deploy(a, 'client', 'b', {});
   for (const { bytes } of JOBS)
-    await a.check(['robonet', 'app', 'exec', 'server', '--', 'sh', '-c', `head -c ${bytes} /dev/urandom >/www/${bytes}`]);
+    await a.check([
+      'robonet',
+      'app',
+      'exec',
+      'server',
+      '--',
+      'sh',
+      '-c',
+      `head -c ${bytes} /dev/urandom >/www/${bytes}`,
+    ]);
 
   const fetchBy = (way: Way, bytes: number, count: number): Promise<string> =>
     way === 'relay'
