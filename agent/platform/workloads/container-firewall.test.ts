@@ -168,6 +168,15 @@ test("another node's published ports lead to the relay, its other ports do not, 
   expect(onNode(network, script)).toEqual([...fromWeb, 'no', 'no', 'no', 'packets 0']);
 });
 
+test("a connection reaches the relay although another has the same client's address and port", () => {
+  const ports = [{ first: 5_432, count: 1, protocol: 'tcp' }];
+  const relayed = ['192.0.2.2', '192.0.2.3'].map((address) => ({ address, ports, relay: RELAY }));
+  const connectAll = `@all = map { IO::Socket::INET->new(PeerAddr => $_, LocalPort => 258, ReuseAddr => 1, Timeout => 2) || 0 } @ARGV;
+    print $_ ? scalar <$_> : "no\\n" for @all`;
+  const script = `${TCP_RELAY} 4000; inside web perl -MIO::Socket::INET -e '${connectAll}' 192.0.2.2:5432 192.0.2.3:5432`;
+  expect(onNode({ relayed }, script)).toEqual(['4000 5432', '4000 5432']);
+});
+
 test('a UDP sender that keeps its port leaves the relay when the floating address arrives on its node', () => {
   const ports = [{ first: 514, count: 1, protocol: 'udp', unlessLocal: true }];
   const script = `${UDP_RELAY} 4001; inside web ${ASK} 192.0.2.50:514

@@ -10,11 +10,17 @@ import { RELAY_HOST, type RelayedAddress, type RelayPorts } from './containers.t
 
 const PROTOCOLS = ['tcp', 'udp'] as const;
 /**
+ * The fields of a flow's first packet that choose its address. Conntrack drops that packet if another flow has the
+ * address, also one that ended up to two minutes ago. TCP then sends it again with another IP ID, and gets another
+ * address. A UDP socket must keep its address.
+ */
+const SOURCE_FIELDS = { tcp: 'ip saddr . tcp sport . ip id', udp: 'ip saddr . udp sport' };
+/**
  * Returns the expression for a client socket's address in 127.0.0.0/8. nft 1.0 and 1.1 take a hash as an address
  * without swapping its bytes, so its lowest byte comes first on x86-64 and ARM64.
  */
 const sourceOf = (protocol: PortRange['protocol']): string =>
-  `(jhash ip saddr . ${protocol} sport mod 0xffffffff seed 0x1) & 0xffffff00 | 0x7f`;
+  `(jhash ${SOURCE_FIELDS[protocol]} mod 0xffffffff seed 0x1) & 0xffffff00 | 0x7f`;
 
 const targetOf = (port: number): string => `dnat ip to ${RELAY_HOST}:${String(port)}`;
 
