@@ -23,7 +23,9 @@ interface Role {
  * provisioning is then turned off, so that its scans do not slow the later steps.
  */
 export async function plugIn(lab: Lab, laptop: Host): Promise<Host> {
-  const readRole = async (): Promise<Role> => (await robonetOk<{ role: Role }>(laptop, ['colonize'])).role;
+  // Only the admin sees the whole key line.
+  const readRole = async (): Promise<Role> =>
+    (await robonetOk<{ role: Role }>(laptop, ['colonize'], { user: USER })).role;
   const reports = async (): Promise<string> => (await readRole()).reports.join('\n');
 
   await show(laptop, 'robonet', 'colonize', 'on', '--on', laptop.name, '--', ...WATCH_OPTIONS);
