@@ -1,6 +1,6 @@
 /**
  * θ_eff, the score needed to approve in a young mesh. No member can earn 0.60 within an hour, so the threshold grows with the mesh's age: min(0.60,
- * 0.8·S*(age)). Founders meet it from the start, and later members lag behind them.
+ * 80 % of S*(age)). Founders meet it from the start, and later members lag behind them.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { TrustProfile } from './profiles.ts';

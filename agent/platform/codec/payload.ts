@@ -20,17 +20,6 @@ const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
 
 const packr = new Packr(OPTIONS);
 
-// msgpackr drops the byte order mark of a text above 64 bytes, unless it gets a decoder of texts. That slows down every
-// text, so only this second copy of the library has one.
-setExtractor((start, end, buffer) => {
-  const bytes = Buffer.from(buffer, start, end - start);
-  const head = bytes.readUInt8();
-  const lengthBytes = head < STR_8 ? 0 : 2 ** (head - STR_8);
-  const length = lengthBytes === 0 ? head - FIXSTR : bytes.readUIntBE(1, lengthBytes);
-  return bytes.toString('utf8', 1 + lengthBytes, 1 + lengthBytes + length);
-});
-const unpackrOfMarks = new Unpackr(OPTIONS);
-
 export function pack(value: unknown): Uint8Array {
   // Without the copy, a small message would keep the packer's whole buffer alive, which grows with the largest message.
   return Buffer.from(packr.pack(value, RESET_BUFFER_MODE));
@@ -39,7 +28,7 @@ export function pack(value: unknown): Uint8Array {
 export function unpack(bytes: Uint8Array): unknown {
   try {
     const hasMark = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(BYTE_ORDER_MARK);
-    return (hasMark ? unpackrOfMarks : packr).unpack(bytes);
+    return hasMark ? unpackWithMarks(bytes) : packr.unpack(bytes);
   } catch (error) {
     throw new Fault(
       ERROR_CODE.invalidRequest,
@@ -47,4 +36,21 @@ export function unpack(bytes: Uint8Array): unknown {
       { cause: error },
     );
   }
+}
+
+/**
+ * msgpackr drops the byte order mark of a text above 64 bytes, unless it gets a decoder of texts. That slows down every
+ * text, so only this second copy of the library has one.
+ */
+function unpackWithMarks(bytes: Uint8Array): unknown {
+  setExtractor(textAt);
+  return new Unpackr(OPTIONS).unpack(bytes);
+}
+
+function textAt(start: number, end: number, buffer: ArrayBufferLike): string {
+  const bytes = Buffer.from(buffer, start, end - start);
+  const head = bytes.readUInt8();
+  const lengthBytes = head < STR_8 ? 0 : 2 ** (head - STR_8);
+  const length = lengthBytes === 0 ? head - FIXSTR : bytes.readUIntBE(1, lengthBytes);
+  return bytes.toString('utf8', 1 + lengthBytes, 1 + lengthBytes + length);
 }

@@ -1,5 +1,5 @@
 /** The agent's side of shell/fence.sh, which describes the files. */
-import { constants, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { refusalOf } from '../sandbox/group-places.ts';
 import { KeyedLock } from '../control/concurrency.ts';
@@ -154,9 +154,8 @@ export class LinuxFences implements Fences {
 
   /** Ends the fence's pause between two rounds. If that fails, the pause ends by itself. */
   #wakeProcess(): void {
-    refusalOf(() =>
-      writeFileSync(join(this.#folder, 'pipe'), '\n', { flag: constants.O_WRONLY | constants.O_NONBLOCK }),
-    );
+    // Unlike opening a pipe only for writing, this never waits for a reader.
+    refusalOf(() => writeFileSync(join(this.#folder, 'pipe'), '\n', { flag: 'r+' }));
   }
 
   #startProcess(mount: string): Promise<void> {

@@ -23,7 +23,7 @@ h1 { font-size: 1.5rem; letter-spacing: -0.02em }
 summary { padding: 0.6rem 0; font-weight: 600 }
 details { border-bottom: 1px solid #8884 }
 details p { margin-top: 0 }
-small { display: block; margin-top: 1rem; opacity: 0.8 }
+small { display: block; margin-top: 1rem; opacity: 80% }
 [hidden] { display: none }
 #status { font-weight: 600 }
 .button { display: block; padding: 0.7rem; border-radius: 8px; background: #4f46e5; color: #fff; font-weight: 500; text-align: center; text-decoration: none }`;
