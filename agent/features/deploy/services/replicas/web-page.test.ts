@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { constrainedAuthority } from '#agent/platform/http/certificate.ts';
 import { probe } from '#agent/platform/workloads/port-probe.ts';
 import { listen } from '#test/kit/web-server.ts';
@@ -37,13 +37,13 @@ test('the name leads to the first port with a page, but to no private one', asyn
 });
 
 test('a container gets its first request once it has a process, and then at once', async () => {
-  let requests = 0;
-  const ports = [{ host: 1, container: await serving(() => ((requests += 1), 200)) }];
+  const respond = vi.fn(() => 200);
+  const ports = [{ host: 1, container: await serving(respond) }];
   const spec = serviceSpec.parse({ containers: { web: { image: 'web:1', ports } }, publish: {} });
   const finder = new PageFinder({ containers: { addressOf: async () => '127.0.0.1' }, services: { probe } }, 'web');
   const containers = [{ name: 'web', state: 'starting' }];
   await finder.refresh(spec, { containers, figures: { web: {} } });
-  expect(requests).toBe(0);
+  expect(respond).not.toHaveBeenCalled();
   await finder.refresh(spec, { containers, figures: { web: { uptimeMs: 0 } } });
   expect(finder.page).toMatchObject({ port: 1, status: 200 });
 });
