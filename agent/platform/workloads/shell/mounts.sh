@@ -104,7 +104,6 @@ numeric_user() {
 }
 
 release_folder() {
-  [ -e "$1" ] || return 0
   umount -l "$1" 2>/dev/null || true
   rmdir "$1" 2>/dev/null || true
 }
