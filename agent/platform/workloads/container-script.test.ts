@@ -42,7 +42,7 @@ test.each([
     'id exited old\n',
   ],
   ['its network is new', undefined, undefined, 'create guard start', ''],
-])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected, known = undefined) => {
+])("Podman's commands for a container when %s", (_case, lastLabel, podmanLabel, expected, known) => {
   const folder = mkdtempSync(join(tmpdir(), 'container-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   if (lastLabel !== undefined) writeFileSync(join(folder, 'web.settings'), `${lastLabel}\n`);
