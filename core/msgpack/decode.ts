@@ -3,8 +3,8 @@
  * of msgpackr beyond plain data (records, extensions, BigInt, shared structures) is unreachable, because the scanner
  * rejects the bytes that trigger it.
  */
-import { Unpackr } from 'msgpackr/unpack';
 import { scanRmp } from './scanner.ts';
+import { exactUnpackr } from './unpackr.ts';
 import type { RmpMode, RmpRefused, RmpValue } from './value.ts';
 
 export type RmpDecoded = { readonly kind: 'ok'; readonly value: RmpValue } | RmpRefused;
@@ -19,7 +19,7 @@ export function decodeRmp(bytes: Uint8Array, mode: RmpMode = 'open'): RmpDecoded
 }
 
 // Stateless for the restricted profile: without records there are no structures to remember.
-const unpackr = new Unpackr({
+const unpackr = exactUnpackr({
   useRecords: false,
   mapsAsObjects: false,
   int64AsType: 'number',

@@ -1,20 +1,7 @@
 /**
- * Types for the parts of msgpackr that we use. Its own types for this entry point re-export a path that does not resolve, and its main entry point loads a
+ * Types for the parts of msgpackr that we use. It has no types for these entry points, and its main entry point loads a
  * native add-on, which a single executable cannot.
  */
-declare module 'msgpackr/unpack' {
-  /** A decoder of msgpack. */
-  export class Unpackr {
-    constructor(options: {
-      useRecords: false;
-      mapsAsObjects: false;
-      int64AsType: 'number';
-      copyBuffers: false;
-      moreTypes: false;
-    });
-    unpack(bytes: Uint8Array): unknown;
-  }
-}
 
 /** The build of msgpackr that never compiles code from its input. */
 declare module 'msgpackr/index-no-eval' {

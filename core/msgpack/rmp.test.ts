@@ -55,6 +55,11 @@ describe('encoding and decoding', () => {
     );
   });
 
+  test.each([0, 28, 29, 62, 252, 253, 60_000])('a text keeps its byte order mark before %i more bytes', (length) => {
+    const text = `\uFEFF${'x'.repeat(length)}`;
+    expect(decodeRmp(encodeRmp([text, 'next']))).toEqual({ kind: 'ok', value: [text, 'next'] });
+  });
+
   test('an undefined member is left out', () => {
     expect(hex(encodeRmp({ a: undefined, b: 1 }))).toBe('81a16201');
   });
