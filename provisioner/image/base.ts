@@ -82,7 +82,10 @@ export async function baseOf(recipe: Recipe, options: BaseOptions): Promise<Base
     await writeFile(join(work, 'packages.txt'), installed(await readFile(join(root, 'var/lib/dpkg/status'), 'utf8')));
     await layOutDisk({ disk: join(work, 'disk.img'), root, fat, date: recipe.date });
     await rm(join(work, 'system.tar'));
-    await rename(work, finished);
+    await rename(work, finished).catch((error: unknown) => {
+      // Another command may have built the same system in the meantime.
+      if (!existsSync(finished)) throw error;
+    });
   } finally {
     await rm(work, { recursive: true, force: true });
     await rm(unpacked, { recursive: true, force: true });
