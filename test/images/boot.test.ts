@@ -94,8 +94,13 @@ test(
       async () => (await listedNode()).capabilities ?? undefined,
     );
     expect(capabilities.value.storage.bytes).toBeGreaterThan(3 * GIBIBYTE);
-    const { standing, address } = (await scan(laptop)).hosts.find(({ mac }) => mac === MAC);
-    expect(standing).toBe('member');
+    // Just after it has joined, an emulated agent can be busy for longer than a scan listens.
+    const scanned = await waitFor('a scan lists it as a member', patience, async () => {
+      const row = (await scan(laptop)).hosts.find(({ mac }) => mac === MAC);
+      expect(row).toMatchObject({ standing: 'member' });
+      return row;
+    });
+    const { address } = scanned.value;
     expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
     expect((await robonetOk(laptop, ['blink', NAME])).signs).toContain('its screen shows a message');
     await machine.shows(/note {5}the clock is not synchronised/, STARTED_WITHIN_MS, cut);
