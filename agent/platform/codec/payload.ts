@@ -16,7 +16,7 @@ const OPTIONS = {
 const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
 
 const packr = new Packr(OPTIONS);
-/** It is slower than `packr` for every text, so it only decodes the payloads that hold a byte order mark. */
+/** This decoder keeps byte order marks but is slower than `packr`, so only payloads that hold a mark use it. */
 const markKeeper = exactUnpackr(OPTIONS);
 
 export function pack(value: unknown): Uint8Array {
