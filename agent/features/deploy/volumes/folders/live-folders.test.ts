@@ -26,14 +26,15 @@ function setUp(use, records = []) {
     store: { at: () => ({ local: { get: () => undefined } }) },
     health: { loop: () => ({ run: async (step) => void steps.push(step().catch(() => calls.push('failure'))) }) },
   };
+  const plan = { use, volumes: { data: {} } };
   const parts = {
     platform,
     pool: {},
-    plans: new Map([['papers', { use, volumes: { data: {} } }]]),
+    plans: new Map([['papers', plan]]),
     sets: { local: { list: () => ({ entries: [{ key: 'papers', value: record }] }) } },
   };
   const folders = new LiveFolders(parts, { find: () => sides, get: () => sides }, mounts);
-  return { folders, mounts, calls, round: () => folders.round().then(() => Promise.all(steps)) };
+  return { folders, mounts, calls, plan, round: () => folders.round().then(() => Promise.all(steps)) };
 }
 
 const LIVE = {
@@ -74,4 +75,14 @@ test('keeps showing the volume if the disk lacks the space for its files', async
   mounts.requireSpace.mockRejectedValue(new Error('full'));
   await round();
   expect(calls).toEqual(['show', 'failure']);
+});
+
+test.each([
+  ['whose files have been returned', 'removed', { ...LIVE, state: 'returned', epoch: 1 }],
+  ['that Docker may still use', 'running', { ...LIVE, state: 'claimed' }],
+])('mounts nothing over a folder %s', async (_case, use, record) => {
+  const { calls, plan, round } = setUp(use, [record]);
+  plan.isMovingIn = record.state === 'claimed';
+  await round();
+  expect(calls).toEqual([]);
 });

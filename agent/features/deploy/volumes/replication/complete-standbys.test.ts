@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { VOLUME_LIMITS } from '../public/limits.ts';
 import { CompleteStandbys } from './complete-standbys.ts';
 
 /** The holder `a`, whose standbys `b` and `c` are up to date. */
@@ -38,4 +39,11 @@ test('a record that went back to an earlier list makes no standby complete', () 
   const { lease, wanted } = holderWith({ listed: ['b', 'c'] });
   lease.completeStandbys = ['c'];
   expect(wanted()).toEqual(['c']);
+});
+
+test('a standby leaves the list once the rounds for it have used up its budget', () => {
+  const { standbys, wanted } = holderWith({ listed: ['b', 'c'] });
+  standbys.charge('b');
+  for (let round = 0; round < 10 * VOLUME_LIMITS.syncBurst; round++) standbys.charge('c');
+  expect(wanted()).toEqual(['b']);
 });
