@@ -10,6 +10,7 @@ export const holdingSchema = z.object({
   text: z.string(),
   blocks: z.boolean().describe('the node is not safe to unplug while it holds this'),
   isStuck: z.boolean().optional().describe('it blocks, and cannot move until somebody acts'),
+  isProvisional: z.boolean().optional().describe('it is listed only because a check is still running'),
   folder: z.string().optional().describe('a folder whose data stays on the node'),
   movesTo: z.array(z.string()).readonly().optional().describe('for volumes that can move, their online standbys'),
   next: z.string().optional(),

@@ -247,6 +247,8 @@ export interface Holding {
   readonly blocks: boolean;
   /** True if this blocks the drain, and cannot move until somebody acts. */
   readonly isStuck?: boolean | undefined;
+  /** True if this is listed only because a check is still running. */
+  readonly isProvisional?: boolean | undefined;
   /** A folder whose data stays on the node. */
   readonly folder?: string | undefined;
   /** The names of the online standbys to which a volume can move. */

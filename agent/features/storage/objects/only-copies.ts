@@ -25,8 +25,10 @@ export function holdingsOn(store: Unlocked, node: string): readonly Holding[] {
   const text = isOnlyCopy
     ? 'some stored files have no known copy on another node'
     : `without it, stored files have fewer copies until ${offline.join(' or ')} returns`;
+  const next = 'Run `robonet store status`.';
+  const isProvisional = isOnlyCopy && !store.repair.isCounted;
   // A drain waits for stored files by its own count.
-  return [{ kind: 'objects', name: 'store', text, blocks: false, next: 'Run `robonet store status`.' }];
+  return [{ kind: 'objects', name: 'store', text, blocks: false, next, ...(isProvisional && { isProvisional }) }];
 }
 
 export function mayHaveOnlyCopy({ cluster, catalog, repair, env }: Unlocked, node: string): boolean {
