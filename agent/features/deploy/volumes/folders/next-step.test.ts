@@ -41,3 +41,8 @@ test('a new holder does not return the volumes to a node that may be shutting do
   expect(nextHolderStep({ ...facts, isNew: true })).toEqual({ kind: 'none' });
   expect(nextHolderStep({ ...facts, isNew: false })).toEqual({ kind: 'hand-over', to: 'a' });
 });
+
+test('a holder that the owner has just chosen ignores an earlier plan to return the volumes', () => {
+  const layout = { holder: 'a', nextHolder: 'a', isReturn: true };
+  expect(nextHolderStep({ self: 'b', standbys: ['a'], layout, isChosen: true })).toEqual({ kind: 'none' });
+});

@@ -165,6 +165,16 @@ describe('a holder', () => {
     await expect(holder.whileStopped('importing', second)).rejects.toThrow('are busy: importing');
   });
 
+  test("refuses to become the owner's choice while the volumes move away", async () => {
+    const { set, calls } = setOf();
+    const holder = new Holder(set);
+    const choose = () => holder.handOver('a', true);
+    await expect(holder.whileStopped('moving to b', choose)).rejects.toThrow('are busy: moving to b');
+    expect(calls).not.toContain('write');
+    await choose();
+    expect(calls).toContain('write');
+  });
+
   test.each(['resolve', 'reject'])('waits with an import until a stop has ended (%s)', async (end) => {
     const revoked = Promise.withResolvers();
     const revoke = vi.fn().mockReturnValueOnce(revoked.promise);

@@ -14,6 +14,8 @@ export interface HolderFacts {
   readonly hasMoveJustFailed: boolean;
   /** True if this node has only just become the holder. */
   readonly isNew?: boolean;
+  /** True if the owner has moved the volumes to this node. `layout` may predate that. */
+  readonly isChosen?: boolean;
   /** True if a standby has snapshots of a later epoch than the record's. */
   readonly hasUndoneTakeover: boolean;
   /** True if the fence may be running although no service should use the volumes. */
@@ -32,8 +34,8 @@ export function nextHolderStep(facts: HolderFacts): HolderStep {
   // A shutdown leaves no time for a first copy.
   if (facts.isShuttingDown) return { kind: 'shut-down', to: standbys.find((node) => node === to) ?? standbys[0] };
   if (facts.hasUndoneTakeover) return { kind: 'skip-epochs' };
-  const isEarlyReturn = layout?.isReturn === true && facts.isNew === true;
-  const mustLeave = (layout?.holder !== self && !isEarlyReturn) || facts.refusesWork;
+  const skipsReturn = layout?.isReturn === true && (facts.isNew === true || facts.isChosen === true);
+  const mustLeave = (layout?.holder !== self && !skipsReturn) || facts.refusesWork;
   if (mustLeave && to !== undefined && !facts.hasMoveJustFailed) return { kind: 'hand-over', to };
   return { kind: facts.hasIdleFence ? 'close-fence' : 'none' };
 }

@@ -238,6 +238,7 @@ export class Holder {
       refusesWork: !parts.platform.settings.tasks,
       hasMoveJustFailed: sinceBoot() - this.#moveFailedAt < LIMITS.retryMs,
       isNew: this.isNew,
+      isChosen: record.chosenHolder === self,
       hasUndoneTakeover: this.replicator.hasUndoneTakeover,
       hasIdleFence: isUnused && this.#mayHaveFence && isReplicated(record),
     };
@@ -297,7 +298,13 @@ export class Holder {
    */
   async handOver(to: string, isChosen = false): Promise<Postponement | null> {
     const { parts, service, disk, fence } = this.#set;
-    if (to === this.#set.self) return this.#set.write((record) => ({ ...record, chosenHolder: to })).then(() => null);
+    if (to === this.#set.self) {
+      // A move that is under way would undo the choice.
+      await this.#exclusive('choosing their node', () =>
+        this.#set.write((record) => ({ ...record, chosenHolder: to })),
+      );
+      return null;
+    }
     const name = nameOf(parts, to);
     const checkHolds = async (): Promise<Postponement | null> =>
       fence.isStopping ? null : postponementOfMove(this.#set);
