@@ -1,4 +1,5 @@
-/** SQLite, with its default settings, keeps every commit that it has confirmed, whatever happens to its node. */
+/** SQLite keeps every commit that it has synced, whatever happens to its node. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { GATE_LISTENER } from '#agent/platform/workloads/shell/scripts.ts';
 import { waitFor } from './lab/wait-for.ts';
@@ -38,11 +39,19 @@ async function ask(node, sql, seconds = 5) {
 const confirmed = [];
 let notes = 0;
 
+/**
+ * By default SQLite ends a commit by deleting its journal, and does not sync that. A fault that follows at once can then
+ * undo the commit, as on any disk.
+ */
+const SYNC_WHOLE_COMMIT = 'pragma synchronous=extra;';
+/** The time within which a power cut on ext4 undoes a change that was not synced. */
+const EXT4_COMMIT_MS = 5_000;
+
 /** Returns the app's answer, which is empty if none came in time. */
-async function save(node, seconds?) {
+async function save(node, seconds?, settings = '') {
   notes += 1;
   const id = String(notes);
-  const answer = await ask(node, `insert into notes values (${id});`, seconds);
+  const answer = await ask(node, `${settings}insert into notes values (${id});`, seconds);
   if (answer === 'done') confirmed.push(id);
   return answer;
 }
@@ -89,13 +98,21 @@ const lan = useLan(
   },
 );
 
-test('a commit survives a power cut that follows it at once', async () => {
-  const { holder, others } = await protectedHolder();
-  expect(await save(holder, 60)).toBe('done');
-  await lan.host(holder).powerCut();
-  onTestFinished(() => lan.host(holder).powerOn());
-  await expectAllNotes(others);
-}, 600_000);
+test.each([
+  ['a synced commit survives a power cut that follows it at once', SYNC_WHOLE_COMMIT, 0],
+  ["a commit with SQLite's default settings survives a power cut as soon as on ext4", '', EXT4_COMMIT_MS],
+])(
+  '%s',
+  async (_case, settings, delayMs) => {
+    const { holder, others } = await protectedHolder();
+    expect(await save(holder, 60, settings)).toBe('done');
+    await sleep(delayMs);
+    await lan.host(holder).powerCut();
+    onTestFinished(() => lan.host(holder).powerOn());
+    await expectAllNotes(others);
+  },
+  600_000,
+);
 
 test.each([
   ['has lost its cable', (host) => host.unplug(), (host) => host.replug()],
@@ -108,7 +125,7 @@ test.each([
   'a holder that %s confirms nothing, and the app goes on elsewhere',
   async (_fault, begin, end) => {
     const { holder, others } = await protectedHolder();
-    expect(await save(holder, 60)).toBe('done');
+    expect(await save(holder, 60, SYNC_WHOLE_COMMIT)).toBe('done');
     await begin(lan.host(holder));
     onTestFinished(() => end(lan.host(holder)));
     expect(await save(holder)).toBe('');
