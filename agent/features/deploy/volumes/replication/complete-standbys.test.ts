@@ -3,14 +3,14 @@ import { VOLUME_LIMITS } from '../public/limits.ts';
 import { CompleteStandbys } from './complete-standbys.ts';
 
 /** The holder `a`, whose standbys `b` and `c` are up to date. */
-function holderWith({ listed = [], gap } = {}) {
+function holderWith({ listed = [], gap, lagMs = 0 } = {}) {
   const nodes = [{ aid: 'b' }, { aid: 'c' }];
   const record = { standbys: ['b', 'c'], isPinned: listed.length === 0, completeStandbys: listed };
   const members = { list: () => nodes, online: () => nodes, hasFailed: () => false };
   const parts = { platform: { members }, leases: {}, gates: { state: () => ({ gap }) } };
   const lease = { completeStandbys: listed };
   const replicator = {
-    statusOf: () => ({ ageMs: 0, lagMs: 0, windowMs: 2_000 }),
+    statusOf: () => ({ ageMs: lagMs, lagMs, windowMs: 2_000 }),
     hasDiskFailed: () => false,
   };
   const standbys = new CompleteStandbys({ record, parts, lease }, replicator);
@@ -46,4 +46,11 @@ test('a standby leaves the list once the rounds for it have used up its budget',
   standbys.charge('b');
   for (let round = 0; round < 10 * VOLUME_LIMITS.syncBurst; round++) standbys.charge('c');
   expect(wanted()).toEqual(['b']);
+});
+
+test.each([
+  ['of an unchanged volume joins although the rounds are late', 2 * (VOLUME_LIMITS.roundMs + 100), ['b', 'c']],
+  ['that is far behind does not join', 10 * VOLUME_LIMITS.roundMs, []],
+])('a standby %s', (_case, lagMs, awaited) => {
+  expect(holderWith({ lagMs }).standbys.awaited).toEqual(awaited);
 });

@@ -10,8 +10,12 @@ import type { LocalSet } from '../sets/local-set.ts';
 import { isAbsent, isOnline } from '../sets/parts.ts';
 import type { Replicator } from './replicator.ts';
 
-/** The greatest lag, beyond its replication window, with which a standby begins to join the list. */
-const JOIN_LAG_MS_MAX = 2 * LIMITS.roundMs;
+/**
+ * The greatest lag, beyond its replication window, with which a standby begins to join the list. The copy of an unchanged
+ * volume lags two rounds at each review: one round finds no change, and the standby confirms that in the next. The third
+ * round allows for late timers.
+ */
+const JOIN_LAG_MS_MAX = 3 * LIMITS.roundMs;
 
 interface Candidate {
   readonly budget: SyncBudget;
