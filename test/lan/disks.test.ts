@@ -40,7 +40,13 @@ test('a hung network mount is reported, and holds up neither commands nor a rest
   await sh(
     'for job in "put /mnt/nas/photos" "backup /mnt/nas/backup"; do setsid -f robonet store $job </dev/null >/dev/null 2>&1; done',
   );
-  await sh('robonet backup run /mnt/nas/daily --on box --every 1d >/dev/null; sleep 3');
+  // This command waits for the first run, which hangs.
+  await sh('setsid -f robonet backup run /mnt/nas/daily --on box --every 1d </dev/null >/dev/null 2>&1');
+  await until(
+    'the backup has begun',
+    async () => expect(await sh('robonet operations')).toContain('/mnt/nas/daily'),
+    60_000,
+  );
   expect(await sh('echo kept | robonet store put - note; robonet store get note -')).toContain('kept');
   await sh('systemctl restart robonet');
   await until('status names it again', isNamed, 60_000);

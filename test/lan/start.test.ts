@@ -68,7 +68,7 @@ test(
     });
     const nodes = await overview.text();
     expect(nodes).toContain(chosen);
-    expect(nodes).toContain('pi-garage');
+    expect(nodes).toContain('pi-kitchen');
     shell.child.stdin?.write('exit\r');
     expect((await shell.ended).code).toBe(0);
   },

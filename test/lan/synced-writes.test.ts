@@ -1,5 +1,4 @@
 /** SQLite keeps every commit that it has synced, whatever happens to its node. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { GATE_LISTENER } from '#agent/platform/workloads/shell/scripts.ts';
 import { waitFor } from './lab/wait-for.ts';
@@ -41,11 +40,9 @@ let notes = 0;
 
 /**
  * By default SQLite ends a commit by deleting its journal, and does not sync that. A fault that follows at once can then
- * undo the commit, as on any disk.
+ * undo the commit, as on any disk. `saved-data.test.ts` tests that setting.
  */
 const SYNC_WHOLE_COMMIT = 'pragma synchronous=extra;';
-/** The time within which a power cut on ext4 undoes a change that was not synced. */
-const EXT4_COMMIT_MS = 5_000;
 
 /** Returns the app's answer, which is empty if none came in time. */
 async function save(node, seconds?, settings = '') {
@@ -65,6 +62,7 @@ async function protectedHolder() {
     if (!views.every(isProtected)) throw new Error(JSON.stringify(views));
     // The app would otherwise return to its earlier node during the test.
     await sh('a', `robonet volume move notes --to ${views[0].holder}`);
+    expect(await ask(views[0].holder, 'select 1;')).toBe('1\ndone');
     return views[0];
   });
   return { holder, others: NODES.filter((node) => node !== holder) };
@@ -98,21 +96,13 @@ const lan = useLan(
   },
 );
 
-test.each([
-  ['a synced commit survives a power cut that follows it at once', SYNC_WHOLE_COMMIT, 0],
-  ["a commit with SQLite's default settings survives a power cut as soon as on ext4", '', EXT4_COMMIT_MS],
-])(
-  '%s',
-  async (_case, settings, delayMs) => {
-    const { holder, others } = await protectedHolder();
-    expect(await save(holder, 60, settings)).toBe('done');
-    await sleep(delayMs);
-    await lan.host(holder).powerCut();
-    onTestFinished(() => lan.host(holder).powerOn());
-    await expectAllNotes(others);
-  },
-  600_000,
-);
+test('a commit survives a power cut that follows it at once', async () => {
+  const { holder, others } = await protectedHolder();
+  expect(await save(holder, 60, SYNC_WHOLE_COMMIT)).toBe('done');
+  await lan.host(holder).powerCut();
+  onTestFinished(() => lan.host(holder).powerOn());
+  await expectAllNotes(others);
+}, 600_000);
 
 test.each([
   ['has lost its cable', (host) => host.unplug(), (host) => host.replug()],

@@ -216,6 +216,7 @@ class Scenario {
     }
     world.updateViews();
     await world.run(3_500);
+    await this.#untilNoWriteIsOpen();
     await world.finish(
       Promise.all(world.machines.map(async ({ node }) => node?.replicator.pullAll().then(() => node.rebuild()))),
     );
@@ -230,6 +231,17 @@ class Scenario {
     await this.#untilSettled();
     await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.freeUnreferenced())));
     await world.run(200);
+  }
+
+  /** A slow upload has chunks that no version uses yet. */
+  async #untilNoWriteIsOpen(): Promise<void> {
+    const world = this.#world;
+    const openWrites = (): Promise<unknown[]> =>
+      Promise.all(world.machines.map(async ({ node }) => (await node?.replicator.openWrites()) ?? []));
+    for (let tries = 0; (await world.finish(openWrites())).flat().length > 0; tries += 1) {
+      if (tries === 60) throw new Error('a write never ends');
+      await world.run(1_000);
+    }
   }
 
   /** Repair never settles a version that lost all its copies, so this gives up after a while. */

@@ -75,8 +75,9 @@ test('a failed update appears once on the page of its app, with both buttons in 
   expect(await earlier.evaluate(isOnScreen)).toBe(true);
   expect(await page.locator('.toast').innerText()).not.toContain('robonet ');
 
-  // The button in the message works too. Advice with a flag is collapsed.
-  Object.assign(error, { next: 'Bring a back. Or add --accept-loss.', remedies: [] });
+  // The button in the message works too. Advice for a terminal is collapsed.
+  const inTerminal = ['Or add --accept-loss.'];
+  Object.assign(error, { next: 'Bring a back. Or add --accept-loss.', inTerminal, remedies: [] });
   await earlier.click();
   await page.getByText(/The data of inbox returns to the snapshot of/).waitFor();
   await page.locator('dialog button.primary').click();
@@ -94,14 +95,14 @@ test.each([
   ['the spare node is dead', /^b is offline\./, /Show b/],
   ['one of three nodes is dead', /^a is offline, so app1 moved to another node\.\s+.*up to \d+ seconds/, /Dismiss/],
   ['two of three nodes are dead', /^c reaches no other node, so app1 is out of reach\./, /Go on without a/],
-  ['a disk is full', /^The data disk of a .*, so app1 cannot save data/, /Open Disks/],
+  ['a disk is full', /^The data disk of a .*, so app1 cannot save data/, /Open Volumes/],
   ['a disk hangs', /^The data disk of a .*, so app1 cannot save data[^]*b has the data[^]*may lack/, /Use the copy/],
   ['the data disk is unplugged', /^a cannot find its data disk, so app1 is down[^]*out of reach/, /system disk/],
   ['a backup fails', /^The backup to [^/]+ on a has failed\.\s+Changes since .* \d\d:\d\d/, /Back up now/],
   ['an update fails', /^The update of app1 failed, and was undone/, /Keep this version/],
   ['an update fails after it has fetched data', /^The update of inbox failed/, /present data,.*earlier data/],
   ['one of three nodes is dead under five apps', /^a is offline, so camera is down/, /Dismiss/],
-  ['an app keeps crashing', /^app1 is failing on a, so it is down/, /Show app1/],
+  ['an app keeps crashing', /^app1 is failing on a, so it is down/, /Open Log of app1/],
   ['an app fills its disk', /^app1 took too much disk space/, /Start/],
   ['a stick is unplugged', /is not plugged in, so app1 is down/, /Show app1/],
   ['a clock is wrong', /^On c, the clock is 40 d ahead/, /Open Time/],
