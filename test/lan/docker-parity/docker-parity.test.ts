@@ -26,7 +26,6 @@ import { ON_ROBOT, PLUG_DEVICES, ROBOT, ROBOT_PROJECT } from './robot.ts';
 const DIFFERENCES = {
   'address range': { row: '10.89.0.0/16', warning: '10.89.0.0/16' },
   'mount options of a volume': { row: '`nosuid`', warning: 'nosuid' },
-  'completed container runs again': { row: 'a job that has finished', warning: 'a finished job' },
 };
 
 const DOCKER = {
