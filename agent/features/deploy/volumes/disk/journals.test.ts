@@ -31,15 +31,15 @@ function nodeWith(files) {
   const pause = vi.fn(async () => ({ end: resume, ended: Promise.resolve() }));
   const resume = vi.fn();
 
-  /** `meanwhile` runs between each copy and its snapshot, unless the service is paused. Returns the number of attempts. */
-  const snapshot = async (meanwhile = (_attempt) => undefined) => {
+  /** `meanwhile` runs between each copy and its snapshot, unless the service is paused and the pause lasts. Returns the number of attempts. */
+  const snapshot = async (meanwhile = (_attempt) => undefined, { pauseLasts = true } = {}) => {
     let attempts = 0;
     await snapshotWithJournals({
       copy: () => run('copy'),
       check: () => run('check'),
       take: async () => {
         attempts += 1;
-        if (pause.mock.calls.length === 0) meanwhile(attempts);
+        if (pause.mock.calls.length === 0 || !pauseLasts) meanwhile(attempts);
         fs.rmSync(`${root}/snapshot`, { recursive: true, force: true });
         fs.cpSync(`${root}/live/data`, `${root}/snapshot`, { recursive: true, verbatimSymlinks: true });
         return 'taken';
@@ -103,6 +103,22 @@ describe.runIf(process.platform === 'linux')('a snapshot of a running container'
     expect([stored(), stamp()]).toEqual(['log 2', stampOf('pages 2')]);
     expect(pause).toHaveBeenCalledExactlyOnceWith(['notes']);
     expect(resume).toHaveBeenCalledOnce();
+  });
+
+  test('is repeated if the pause has ended too early', async () => {
+    const { snapshot, stored, stamp, write } = nodeWith({ [WAL]: 'old' });
+    const save = (attempt) =>
+      attempt <= 3 && write({ 'live/data/app.db': `pages ${attempt}`, [WAL]: `log ${attempt}` });
+    await snapshot(save, { pauseLasts: false });
+    expect([stored(), stamp()]).toEqual(['log 3', stampOf('pages 3')]);
+  });
+
+  test('fails, and is not kept, if no pause lasts', async () => {
+    const { root, snapshot, write, pause, resume } = nodeWith({ [WAL]: 'old' });
+    const save = (attempt) => write({ 'live/data/app.db': `pages ${attempt}`, [WAL]: `log ${attempt}` });
+    await expect(snapshot(save, { pauseLasts: false })).rejects.toThrow('a mounted file of notes was written');
+    expect(fs.existsSync(`${root}/snapshot`)).toBe(false);
+    expect(resume).toHaveBeenCalledTimes(pause.mock.calls.length);
   });
 
   test.each([

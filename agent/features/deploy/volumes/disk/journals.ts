@@ -16,6 +16,7 @@ const SYSTEM_CALLS = process.arch === 'x64' ? ['332', '192'] : ['291', '9'];
 /** The first arguments of a script that begins with shell/journal-functions.pl. */
 export const JOURNAL_ARGUMENTS = [JOURNAL_REGISTRY, ...SYSTEM_CALLS];
 const UNPAUSED_ATTEMPTS = 2;
+const PAUSED_ATTEMPTS = 2;
 
 interface Steps {
   /** `copy` and `check` return the lines that shell/copy-journals.pl prints. */
@@ -62,26 +63,26 @@ function isConsistent(copied: readonly string[], checked: readonly string[]): bo
 }
 
 /**
- * Copies the journals and takes a snapshot, and repeats both if a mounted file was written in between. For the last
- * attempt it pauses the service.
+ * Copies the journals and takes a snapshot, and repeats both if a mounted file was written in between. For the later
+ * attempts it pauses the service. Those are checked too, because a pause ends by itself if the disk is slow.
  */
 export async function snapshotWithJournals(steps: Steps): ReturnType<Steps['take']> {
-  let lines: readonly string[] = [];
-  for (let attempt = 0; attempt < UNPAUSED_ATTEMPTS; attempt += 1) {
-    const copied = await steps.copy();
-    const outcome = await steps.take(attempt > 0);
-    if (outcome !== 'taken') return outcome;
+  let services: readonly string[] = [];
+  for (let attempt = 0; attempt < UNPAUSED_ATTEMPTS + PAUSED_ATTEMPTS; attempt += 1) {
+    const pause = attempt < UNPAUSED_ATTEMPTS ? undefined : await steps.pause(services);
+    let copied: readonly string[];
+    try {
+      copied = await steps.copy();
+      const outcome = await steps.take(attempt > 0);
+      if (outcome !== 'taken') return outcome;
+    } finally {
+      pause?.end();
+      await pause?.ended;
+    }
     const checked = await steps.check();
-    if (isConsistent(copied, checked)) return outcome;
+    if (isConsistent(copied, checked)) return 'taken';
     await steps.drop();
-    lines = [...copied, ...checked];
+    services = [...new Set([...copied, ...checked].map((line) => line.replace(/ .*/, '')))];
   }
-  const pause = await steps.pause([...new Set(lines.map((line) => line.replace(/ .*/, '')))]);
-  try {
-    await steps.copy();
-    return await steps.take(true);
-  } finally {
-    pause.end();
-    await pause.ended;
-  }
+  throw new Error(`a mounted file of ${services.join(' and ')} was written during each attempt at a snapshot`);
 }

@@ -13,6 +13,7 @@ my $BLOCK_BYTES = 4096;
 my $HEADER_BYTES = 32;
 # File times advance with the kernel's tick. After this wait, a write has a later time than those before the wait.
 my $TICK_SECONDS = 0.011;
+my $SEEK_DATA = 3;
 
 sub reopen {
   my ($entry, $mode) = @_;
@@ -67,6 +68,13 @@ sub update_copy {
   return read_at($source, 0, $HEADER_BYTES) eq $header;
 }
 
+# A write sets the file's time before it changes any byte, so a version can include a write that has not ended. Such a
+# write holds the inode's lock, which btrfs also takes for SEEK_DATA.
+sub await_running_write {
+  my ($file) = @_;
+  sysseek(reopen($file, '<'), 0, $SEEK_DATA);
+}
+
 # As `print_stamp` of stored-files.sh.
 sub stamp_of {
   my ($file) = @_;
@@ -88,6 +96,7 @@ sub update_copies {
   unlink(map { "$store/$_" } qw(stamp file), @gone);
   write_at(create("$store/journals"), 0, 'incomplete');
   select(undef, undef, undef, $TICK_SECONDS);
+  await_running_write($file);
   for my $suffix (keys %$journals) {
     update_copy($journals->{$suffix}, $store, "$prefix$suffix") or return 0;
   }
