@@ -154,7 +154,8 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await click('Shut down');
     await shows('cannot switch a node on', dialog());
     await confirmPlan('Shut down', 'shut-down', { staysOpen: true });
-    await reports(/shut down|which serves this page/);
+    // If the node serves the page, the page may never learn the result, and its message stays active.
+    await shows(/shut down|which serves this page/, page().locator('.toast'));
     await follow(/^Nodes/);
     expect(await lan.host(last).followDown(180_000)).toBe('off');
     await shows(/ago$/, rowOf(last));
