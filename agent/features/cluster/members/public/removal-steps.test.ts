@@ -18,7 +18,12 @@ async function removeShed({ countedAt, unavailable = 0, others = [] }) {
     },
   };
   const platform = {
-    clock: { mono: () => now, sleep: async (ms) => void (now += ms) },
+    clock: {
+      mono: () => now,
+      sleep: async (ms) => {
+        now += ms;
+      },
+    },
     members: { list: () => [shed], find: () => shed },
     workloads: { holdings: async () => [...holdingsOn(store, 'shed'), ...others] },
   };
